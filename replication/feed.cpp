@@ -30,7 +30,8 @@ Lsn acknowledged_as(ReplicationMode mode, const Durable& standby) {
 
 Feed::Feed(const State& state, const ReplicationConfig& config, Term term, const Position& end,
            bool relaxed, std::uint64_t seed)
-    : config_(config),
+    : state_(state),
+      config_(config),
       term_(term),
       log_(end, !config.peer.empty()),
       quorum_(config_, relaxed, log_),
@@ -43,7 +44,11 @@ void Feed::append(const Record& record, Instant now) {
   log_.append(record, now);
   if (!has_acknowledged_)
     has_acknowledged_ = open_record(record.bytes).map(acknowledges).value_or(true);
-  log_.shrink(recent_bytes_, quorum_.first_unconfirmed());
+  const Lsn unconfirmed = quorum_.first_unconfirmed();
+  log_.shrink(recent_bytes_, unconfirmed);
+  next_message_ids_.emplace_back(record.position.lsn, state_.next_message_id());
+  while (next_message_ids_.size() > 1 && next_message_ids_[1].first < unconfirmed)
+    next_message_ids_.pop_front();
   if (!stream_.sends_log()) return;
   quorum_.limit_lag(stream_.acknowledged());
   stream_.send_records();

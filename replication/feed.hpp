@@ -117,6 +117,8 @@ class Feed {
   [[nodiscard]] Lsn committed() const { return quorum_.committed(); }
   // Returns whether any record of this term acknowledges() something.
   [[nodiscard]] bool has_acknowledged() const { return has_acknowledged_; }
+  // Covers the records at which the log of a standby in sync may end; see pair/lost_tail.hpp.
+  [[nodiscard]] const NextMessageIds& next_message_ids() const { return next_message_ids_; }
   // Returns the Hello of the current or most recent standby.
   [[nodiscard]] const Hello& standby_hello() const { return link_.hello(); }
   // Returns whether commits need a standby that is so far behind that clients must be slowed down.
@@ -161,6 +163,7 @@ class Feed {
   // earlier.
   [[nodiscard]] Instant silent_since() const;
 
+  const State& state_;
   const ReplicationConfig config_;
   const Term term_;
   RecentLog log_;
@@ -172,6 +175,7 @@ class Feed {
   DigestParts digests_;
   Comparison comparison_;
   Switchover switchover_;
+  NextMessageIds next_message_ids_;
   std::optional<Term> superseded_by_;
   bool standby_leaves_ = false;
   bool has_acknowledged_ = false;

@@ -2,11 +2,10 @@
 
 #include "base/fmt.hpp"
 #include "base/format.hpp"
-#include "config/ack_rule.hpp"
 #include "core/disk_guard.hpp"
 #include "core/memory_guard.hpp"
-#include "failover/eligibility.hpp"
 #include "os/files.hpp"
+#include "pair/lost_tail.hpp"
 #include "pair/pair_service.hpp"
 #include "recovery/diverged.hpp"
 #include "recovery/set_aside.hpp"
@@ -23,17 +22,8 @@ namespace {
 
 constexpr Milliseconds kFullSyncRetry = 10s;
 
-bool is_incomplete(const NodeFile& file) {
-  return file.state().damage == NodeState::Damage::incomplete;
-}
-
-bool always_awaits_standby(const Config& config) {
-  const auto awaits = [](std::optional<CommitLevel> level) {
-    return !level || *level >= CommitLevel::received;
-  };
-  return awaits(level_of(config.replication.mode)) &&
-         std::ranges::all_of(config.acks, awaits, &AckRule::level) &&
-         std::ranges::all_of(config.listeners, awaits, &ListenerConfig::ack);
+bool is_incomplete(const NodeState& state) {
+  return state.damage == NodeState::Damage::incomplete;
 }
 
 // Returns the first readable record from `from` on, or 0, and the last one that follows it without
@@ -62,15 +52,17 @@ LogReceiver::LogReceiver(const NodeParts& node, failover::PairController& contro
       log_(node.log),
       pair_(pair),
       standby_(*data_.state, config_, data_.position, data_.tables_at, file_.state().term_seen),
-      paired_end_(file_.state().role == NodeState::Role::primary ? std::optional(data_.position)
-                                                                 : std::nullopt),
       timer_(node.io),
       committer_(*data_.store, node.config(),
                  {[this](Lsn written, Lsn flushed) {
                     post([this, written, flushed] { standby_.on_log_progress(written, flushed); });
                   },
                   [this] { post([this] { standby_.tables_written(); }); },
-                  pair.callbacks().archived, nullptr, nullptr, &node.runner.timings()}) {}
+                  pair.callbacks().archived, nullptr, nullptr, &node.runner.timings()}) {
+  if (file_.state().role != NodeState::Role::primary) return;
+  if (const auto noted = note_paired_end(config_.data_dir, *data_.store, data_.position); !noted)
+    log_->warn("replication: {}", noted.error().text);
+}
 
 LogReceiver::~LogReceiver() {
   stop();
@@ -123,7 +115,7 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
   };
   link_->set_handlers(std::move(handlers));
   if (snapshot_) hello.snapshot = snapshot_->progress;
-  if (is_incomplete(file_)) hello.history = data_.rescue->terms();
+  if (is_incomplete(file_.state())) hello.history = data_.rescue->terms();
   link_->send(standby_.connected(std::move(hello), clock_.now()));
   pair_.peer_status().resend();
   drain();
@@ -262,61 +254,48 @@ void LogReceiver::note_in_sync() {
   std::filesystem::remove_all(config_.data_dir + "/store.old", error);
 }
 
-// A primary with a standby in sync acknowledges only what that standby has. But a promotion that
-// was forced proves nothing about the data of the new primary.
-bool LogReceiver::may_be_acknowledged(const Position& end) const {
-  return paired_end_ != end || !always_awaits_standby(config_) || !config_.follower.of.empty() ||
-         file_.state().term_seen >= failover::next_term(end.term, 0, true);
-}
-
-Result<void> LogReceiver::export_tail(Lsn fork, const Position& end) {
+Result<void> LogReceiver::export_tail(Lsn fork, Term term_seen) {
+  const Position end = standby_.end();
   if (fork >= end.lsn) return {};
-  const std::string directory = config_.data_dir + "/diverged";
-  const Lsn from = std::max(fork + 1, data_.store->first_lsn());
-  // A primary that lacks this node's whole last term cannot have been its standby in that term.
-  const TermHistory& terms = data_.state->terms();
-  const bool lacks_term = terms.empty() || fork < terms.back().first;
-  const SetAsideFacts facts{lacks_term || may_be_acknowledged(end), from == fork + 1, &*data_.state,
-                            &*data_.store};
-  if (from > end.lsn) return set_aside(diverged_store_path(directory, end), facts);
-  auto exported = export_diverged(*data_.store, from, end, directory);
-  if (const auto noted = exported ? set_aside(*exported, facts) : Result<void>(); !noted)
-    exported = tl::unexpected(noted.error());
-  if (!exported)
-    return failure("the records that {} lacks cannot be exported: {}", peer_,
-                   exported.error().text);
+  const auto path =
+      set_tail_aside(config_.data_dir, config_, {fork, end, term_seen, *data_.state, *data_.store});
+  if (!path)
+    return failure("the records that {} lacks cannot be exported: {}", peer_, path.error().text);
   log_->error(
       "replication: records {} to {} of term {} are not in the log of {}: they are exported and "
       "truncated",
-      from, end.lsn, end.term.counter, peer_);
-  log_->warn("replication: see 'tandemqctl diverged list': {}", *exported);
+      fork + 1, end.lsn, end.term.counter, peer_);
+  log_->warn("replication: see 'tandemqctl diverged list': {}", *path);
   return {};
 }
 
 // Data that only this node has must be saved before they are discarded. Only the saving is
 // repeated, because a restart would hide the problem and cost the primary another full sync.
+// `save` runs on its own thread. Nothing changes the State or the log until stop() has awaited it.
 void LogReceiver::save_then(const std::function<Result<void>()>& save,
                             const std::function<void()>& discard) {
-  const Result<void> saved = save();
-  if (saved) return discard();
-  if (std::exchange(sync_error_, saved.error().text) != saved.error().text)
-    log_->error("replication: {}. This node keeps its data, and tries again every {} s",
-                sync_error_, kFullSyncRetry / 1s);
-  snapshot_.reset();
+  const auto on_saved = [this, save, discard](const Result<void>& saved) {
+    if (!is_paused()) return;
+    if (saved) return discard();
+    if (std::exchange(sync_error_, saved.error().text) != saved.error().text)
+      log_->error("replication: {}. This node keeps its data, and tries again every {} s",
+                  sync_error_, kFullSyncRetry / 1s);
+    snapshot_.reset();
+    timer_.expires_after(kFullSyncRetry);
+    timer_.async_wait([this, save, discard](const asio::error_code& error) {
+      if (!error && is_paused()) save_then(save, discard);
+    });
+  };
   retry_sync_at_ = Instant::never();
-  timer_.expires_after(kFullSyncRetry);
-  timer_.async_wait([this, save, discard](const asio::error_code& error) {
-    if (!error && is_paused()) save_then(save, discard);
-  });
+  if (!saver_.is_started()) saver_.start("set-aside");
+  saver_.post([this, save, on_saved] { asio::post(node_.io, std::bind_front(on_saved, save())); });
 }
 
 void LogReceiver::execute(const CutTail& cut) {
-  const Position end = standby_.end();
-  const Lsn from = cut.lsn + 1;
   stop();
-  save_then([this, from, end] { return export_tail(from - 1, end); },
-            [this, from] {
-              data_.store->cut(from);
+  save_then([this, cut, term = file_.state().term_seen] { return export_tail(cut.lsn, term); },
+            [this, cut] {
+              data_.store->cut(cut.lsn + 1);
               data_.store->sync();
               pair_.restart("a diverged log tail was truncated");
             });
@@ -330,7 +309,7 @@ std::function<Result<void>()> LogReceiver::store_saver() const {
   // A damaged store would fail the verification of the copy; see save_damaged_tail().
   if (data_.store->damage().found()) return nullptr;
   const Lsn fork = standby_.snapshot_fork();
-  if (is_incomplete(file_) &&
+  if (is_incomplete(file_.state()) &&
       (fork >= file_.state().needed_end.lsn || fork + 1 >= data_.rescue->first()))
     return nullptr;
   return [store = data_.on_disk, end, directory = config_.data_dir + "/diverged",
@@ -339,11 +318,11 @@ std::function<Result<void>()> LogReceiver::store_saver() const {
 }
 
 // Exports the readable records that the primary lacks. If it may lack more, the store is kept too.
-Result<void> LogReceiver::save_damaged_tail() {
+Result<void> LogReceiver::save_damaged_tail(const NodeState& state) {
   const Lsn fork = standby_.snapshot_fork();
-  const Lsn end = is_incomplete(file_) ? file_.state().needed_end.lsn : standby_.end().lsn;
+  const Lsn end = is_incomplete(state) ? state.needed_end.lsn : standby_.end().lsn;
   if (fork >= end) return {};
-  const LogRescue rescue = is_incomplete(file_) ? *data_.rescue : LogRescue(log_of(*data_.store));
+  const LogRescue rescue = is_incomplete(state) ? *data_.rescue : LogRescue(log_of(*data_.store));
   // A file holds consecutive records, so each readable run of records gets its own file.
   for (Lsn next = fork + 1; next <= rescue.end().lsn;) {
     const auto [from, last] = readable_part(rescue.log(), next);
@@ -430,16 +409,15 @@ void LogReceiver::on_sync_failed(const std::string& reason) {
 
 void LogReceiver::on_installed(const Position& at) {
   log_->info("replication: the full sync is complete, at log position {}", at.lsn);
-  const Position end = standby_.end();
   if (store_saver())
     log_->warn(
         "replication: {} lacks some of this node's old data: a full copy is kept, see 'tandemqctl "
         "diverged list'",
         peer_);
   stop();
-  const auto save = [this, end] {
-    if (is_incomplete(file_) || data_.store->damage().found()) return save_damaged_tail();
-    return export_tail(standby_.snapshot_fork(), end);
+  const auto save = [this, state = file_.state()] {
+    if (is_incomplete(state) || data_.store->damage().found()) return save_damaged_tail(state);
+    return export_tail(standby_.snapshot_fork(), state.term_seen);
   };
   save_then(save, [this] {
     require(file_.change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));
@@ -459,6 +437,7 @@ void LogReceiver::execute(const HangUp& hang_up) {
 void LogReceiver::stop() {
   retry_sync_at_ = {};  // Ends save_then(): a promoted node must discard nothing.
   timer_.cancel();
+  if (saver_.is_started()) saver_.stop();
   if (std::exchange(stopped_, true)) return;
   drop_link("this node stops replicating");
   committer_.stop();

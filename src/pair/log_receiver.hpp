@@ -13,6 +13,7 @@
 #include "core/log.hpp"
 #include "core/standby.hpp"
 #include "failover/pair_controller.hpp"
+#include "os/worker_thread.hpp"
 #include "pair/node_parts.hpp"
 #include "pair/peer_connector.hpp"
 #include "pair/snapshot_receiver.hpp"
@@ -75,7 +76,8 @@ class LogReceiver {
   [[nodiscard]] Milliseconds silence() const { return link_->silence(); }
   // Returns why this node cannot sync with the primary; empty if it can.
   [[nodiscard]] const std::string& sync_error() const { return sync_error_; }
-  // Returns true while this node stays disconnected from its primary because of sync_error().
+  // Returns true while this node stays disconnected from its primary because of sync_error(), or
+  // saves the data that the primary lacks.
   [[nodiscard]] bool is_paused() const { return clock_.now() < retry_sync_at_; }
   [[nodiscard]] const std::string& peer() const { return peer_; }
   // Returns the client connections of the current or the last primary.
@@ -91,11 +93,10 @@ class LogReceiver {
  private:
   void drain();
   void execute(StandbyAction&& demand);
-  Result<void> export_tail(Lsn fork, const Position& end);
-  [[nodiscard]] bool may_be_acknowledged(const Position& end) const;
+  Result<void> export_tail(Lsn fork, Term term_seen);
   void save_then(const std::function<Result<void>()>& save, const std::function<void()>& discard);
   [[nodiscard]] std::function<Result<void>()> store_saver() const;
-  Result<void> save_damaged_tail();
+  Result<void> save_damaged_tail(const NodeState& state);
   bool has_room(const SnapshotBegin& snapshot);
   void execute(const CutTail& cut);
   void execute(const StartSnapshot& start);
@@ -119,8 +120,6 @@ class LogReceiver {
   std::shared_ptr<Logger> log_;
   PairService& pair_;
   Standby standby_;
-  // The end of the log if this node last ran as a primary with a standby in sync.
-  const std::optional<Position> paired_end_;
   PeerConnector::Link link_;
   std::string peer_;
   ClientMirror clients_;
@@ -139,6 +138,7 @@ class LogReceiver {
   // Declared last, because their threads use the members above.
   std::optional<SnapshotReceiver> receiver_;
   Committer committer_;
+  WorkerThread saver_;  // See save_then().
 };
 
 }  // namespace tandemq

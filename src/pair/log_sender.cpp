@@ -1,6 +1,7 @@
 #include "pair/log_sender.hpp"
 
 #include "base/fmt.hpp"
+#include "pair/lost_tail.hpp"
 #include "pair/pair_service.hpp"
 
 #include <utility>
@@ -139,6 +140,9 @@ void LogSender::apply_quorum_change(Instant now) {
   feed_.confirm_change(now);
   if (change == QuorumChange::alone) {
     log_->warn("replication: this node continues alone; each commit waits for its own disk");
+    const auto noted =
+        note_alone(node_.config().data_dir, node_.file.state().term_seen, feed_.next_message_ids());
+    if (!noted) log_->warn("replication: {}", noted.error().text);
   } else {
     log_->info("replication: {} is in sync", peer_);
   }

@@ -181,10 +181,9 @@ ReplayedMessage replayed_of(const Message& message, std::span<const Owed> owed) 
   return replayed;
 }
 
-// Without the first records after the fork, any message may be one that the primary lacks.
 Result<void> write_owed(const std::string& path, const SetAsideFacts& facts, TailSurvey& survey) {
   const std::vector<Owed> all =
-      find_owed(*facts.state, facts.is_complete ? survey.first : MessageId{1});
+      find_owed(*facts.state, facts.is_complete ? survey.first : facts.first);
   ReplayWriter writer(path, survey);
   for (std::span<const Owed> rest = all; !rest.empty();) {
     for (const auto& [id, body] : load_owed(facts, rest)) {

@@ -47,6 +47,7 @@ struct SetAsideNote {
 struct SetAsideFacts {
   bool may_be_acknowledged = true;
   bool is_complete = true;       // Whether the tail has all records after the fork.
+  MessageId first{1};            // No message after the fork has a lower id.
   const State* state = nullptr;  // The State at the end of the tail; null if it is damaged.
   const Store* store = nullptr;  // The store of that State.
 };

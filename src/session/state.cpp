@@ -244,14 +244,16 @@ void State::apply_to(const Unsubscribed& m) {
   if (session.persistent) marks_.add_filter(m.session, m.filter);
 }
 
-MessageId State::next_message_id() const {
+MessageId first_message_id(Term term) {
   // Each term has room for 10^12 messages. All ids are below 2^63, so they fit a database's BIGINT.
   // If two nodes lead at the same time and restart, their terms can have the same counter; their
   // messages then differ by time.
   constexpr std::uint64_t kCounterMax = (1U << 23U) - 1;
-  const std::uint64_t counter = terms_.empty() ? 0 : terms_.back().term.counter;
-  const auto first = static_cast<MessageId>((std::min(counter, kCounterMax) << 40U) + 1);
-  return std::max(next_message_id_, first);
+  return static_cast<MessageId>((std::min(term.counter, kCounterMax) << 40U) + 1);
+}
+
+MessageId State::next_message_id() const {
+  return std::max(next_message_id_, first_message_id(terms_.empty() ? Term() : terms_.back().term));
 }
 
 void State::apply_to(const MessageStored& m) {

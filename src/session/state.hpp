@@ -24,6 +24,7 @@
 #include "topic/topic_tree.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -31,6 +32,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace tandemq {
@@ -50,6 +52,11 @@ struct StoredWill {
 
 // The subscriptions of a session that are still owed retained messages: the next topic, by filter.
 using RetainedWalks = std::map<std::string, std::string, std::less<>>;
+
+// Returns the lowest id that a message of this term can have.
+MessageId first_message_id(Term term);
+// Records in ascending order, each with State::next_message_id() as it was after that record.
+using NextMessageIds = std::deque<std::pair<Lsn, MessageId>>;
 
 class State {
  public:
