@@ -1,11 +1,18 @@
 #include "admin/diverged_orders.hpp"
 
-#include "broker/operate.hpp"
+#include "base/excerpt.hpp"
+#include "base/fmt.hpp"
+#include "base/format.hpp"
+#include "base/text.hpp"
+#include "broker/messages/replay.hpp"
+#include "core/clock.hpp"
 #include "recovery/diverged.hpp"
 #include "recovery/set_aside.hpp"
+#include "settings/item_diff.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -15,20 +22,36 @@ namespace {
 using NoteStatus = SetAsideNote::Status;
 
 constexpr std::size_t kReplayPageBytes = 1U << 20U;
+constexpr std::size_t kDifferencesMax = 50;
+constexpr std::size_t kNamedUsersMax = 5;
+
+LostChanges changes_in(const SetAsideState& state, const DivergedData& data) {
+  if (state.config.empty()) return {};
+  return lost_changes(ConfigHistory(state.config), ConfigHistory(data.config));
+}
 
 // The replay of one tail. It sends a page, waits for its commit, and then records its progress, so
 // a crash repeats one page at most.
 class TailReplay {
  public:
-  TailReplay(std::string path, std::vector<std::string> filters)
-      : path_(std::move(path)), filters_(std::move(filters)), note_(read_note(path_)) {}
+  TailReplay(const DivergedData& data, std::string path, std::vector<std::string> filters)
+      : data_(data),
+        path_(std::move(path)),
+        filters_(std::move(filters)),
+        note_(read_note(path_)) {}
 
   Result<void> run(const DeliverFunction& deliver, Json& totals) {
+    const Result<SetAsideState> state = read_set_aside_state(path_);
+    if (!state) return tl::unexpected(state.error());
+    for (const std::string& line : changes_in(*state, data_).lines) {
+      add_counts(totals, Json{{"differences", Json::array({excerpt(line)})}});
+      note_.needs_review = true;
+    }
     const auto all = note_.progress.find("");
     if (auto opened = reader_.open(path_, all == note_.progress.end() ? 0 : all->second); !opened)
       return opened;
     while (!reader_.at_end()) {
-      const Result<std::string> page = read_page();
+      const Result<std::string> page = read_page(*state);
       if (!page) return tl::unexpected(page.error());
       if (page->empty()) break;
       Json arguments = Json::object();
@@ -51,12 +74,13 @@ class TailReplay {
  private:
   [[nodiscard]] bool is_automatic() const { return !filters_.front().empty(); }
 
-  Result<std::string> read_page() {
+  Result<std::string> read_page(const SetAsideState& state) {
     std::string page;
+    std::set<std::string> clients;
     Writer writer(page);
     for (std::size_t work = 0;
-         !reader_.at_end() && work < kOperatePage && page.size() < kReplayPageBytes;) {
-      const Result<ReplayedMessage> one = reader_.next();
+         !reader_.at_end() && work < data_.page_size && page.size() < kReplayPageBytes;) {
+      Result<ReplayedMessage> one = reader_.next();
       if (!one) return tl::unexpected(one.error());
       const auto covers = [&](const std::string& filter) {
         return filter.empty() || matches(filter, one->message.topic);
@@ -69,12 +93,17 @@ class TailReplay {
         has_left_some_ = true;
         continue;
       }
+      for (ReplayedMessage::Receiver& receiver : one->receivers)
+        if (const auto session = state.sessions.find(receiver.client_id);
+            session != state.sessions.end() && clients.insert(session->first).second)
+          receiver.session = session->second;
       write_replayed(writer, *one);
       work += std::max<std::size_t>(one->receivers.size(), 1);
     }
     return page;
   }
 
+  const DivergedData& data_;
   const std::string path_;
   const std::vector<std::string> filters_;
   SetAsideNote note_;
@@ -96,10 +125,53 @@ Result<void> dismiss_tail(const std::string& path) {
   return write_note(path, note);
 }
 
+// Returns the member `open` of a report.
+Json describe_open(const std::string& directory) {
+  const auto notes = open_notes(directory);
+  if (notes.empty()) return Json::object();
+  SetAsideNote all;
+  for (const auto& [path, note] : notes) {
+    all.messages += note.messages;
+    all.first_at = std::min(all.first_at, note.first_at);
+    all.last_at = std::max(all.last_at, note.last_at);
+    all.needs_review = all.needs_review || note.needs_review;
+  }
+  std::string text = fmt::format("{} acknowledged message{}{}", format_count(all.messages),
+                                 all.messages == 1 ? "" : "s",
+                                 all.needs_review || all.messages == 0 ? " and other changes" : "");
+  if (!all.first_at.is_never())
+    text += fmt::format(", from {} to {}", format_time(Instant{wall_ms(all.first_at.ms)}),
+                        format_time(Instant{wall_ms(all.last_at.ms)}));
+  return Json{{"messages", all.messages}, {"text", std::move(text)}};
+}
+
+Json describe_totals(const ReplayTotals& totals) {
+  Json row{{"published", totals.published},
+           {"no_subscriber", totals.no_subscriber},
+           {"skipped", totals.skipped}};
+  if (totals.sessions > 0) row["sessions"] = totals.sessions;
+  if (totals.rebirths > 0) row["rebirths"] = totals.rebirths;
+  for (const auto& [reason, count] : totals.reasons) row["reasons"][reason] = count;
+  for (const std::string& line : totals.differences)
+    add_counts(row, Json{{"differences", Json::array({line})}});
+  return row;
+}
+
 }  // namespace
 
-Result<Json> execute_diverged_order(const std::string& directory, const Json& order,
+Result<std::function<Result<Json>(Step&)>> prepare_delivery(const Json& arguments) {
+  const Result<std::string> bytes = get_payload(arguments, "payload");
+  if (!bytes) return tl::unexpected(bytes.error());
+  const auto page = std::make_shared<std::vector<ReplayedMessage>>();
+  Reader reader(*bytes);
+  while (reader.size() > 0) page->push_back(read_replayed(reader));
+  if (!reader.ok()) return failure("The messages are malformed.");
+  return [page](Step& step) { return replay_messages(step, *page).map(describe_totals); };
+}
+
+Result<Json> execute_diverged_order(const DivergedData& data, const Json& order,
                                     const DeliverFunction& deliver) {
+  const std::string& directory = data.directory;
   const std::string verb = text_of(order, "verb");
   const std::string name = text_of(order, "name");
   if (verb == "delete")
@@ -121,9 +193,9 @@ Result<Json> execute_diverged_order(const std::string& directory, const Json& or
   }
   if (verb != "replay") return failure("Do both nodes have the same version?");
   Json totals{{"published", 0}, {"no_subscriber", 0}, {"skipped", 0}};
+  const auto filters = order.value("filters", std::vector<std::string>{""});
   for (const std::string& path : paths) {
-    Result<void> done =
-        TailReplay(path, order.value("filters", std::vector<std::string>{""})).run(deliver, totals);
+    Result<void> done = TailReplay(data, path, filters).run(deliver, totals);
     if (done && !name.empty()) done = check_intact(directory, path);
     if (!done) return tl::unexpected(done.error());
   }
@@ -136,10 +208,21 @@ void add_counts(Json& totals, const Json& more) {
       totals[key] = value;
     } else if (value.is_object()) {
       add_counts(totals[key], value);
+    } else if (value.is_array()) {
+      for (const Json& item : value)
+        if (totals[key].size() < kDifferencesMax) totals[key].push_back(item);
     } else if (value.is_number()) {
       totals[key] = totals[key].get<std::uint64_t>() + value.get<std::uint64_t>();
     }
   }
+}
+
+Json diverged_problems(const DivergedData& data) {
+  std::set<std::string> users;
+  for (const std::string& path : set_aside_paths(data.directory))
+    if (const auto state = read_set_aside_state(path)) users.merge(changes_in(*state, data).users);
+  return Json{{"open", describe_open(data.directory)},
+              {"users", excerpt(join(users, ", ", kNamedUsersMax))}};
 }
 
 Result<Json> diverged_list_rows(const std::string& directory, const std::string& node) {

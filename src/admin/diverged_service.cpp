@@ -1,11 +1,7 @@
 #include "admin/diverged_service.hpp"
 
-#include "base/fmt.hpp"
-#include "base/format.hpp"
 #include "os/entropy.hpp"
 #include "os/files.hpp"
-#include "recovery/diverged.hpp"
-#include "recovery/set_aside.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -17,26 +13,6 @@ namespace {
 
 constexpr std::size_t kReportedRowsMax = 50;
 constexpr Milliseconds kAutoReplayRetry = 10s;
-
-// Returns the member `open` of a report.
-Json describe_open(const std::string& directory) {
-  const auto notes = open_notes(directory);
-  if (notes.empty()) return Json::object();
-  SetAsideNote all;
-  for (const auto& [path, note] : notes) {
-    all.messages += note.messages;
-    all.first_at = std::min(all.first_at, note.first_at);
-    all.last_at = std::max(all.last_at, note.last_at);
-    all.needs_review = all.needs_review || note.needs_review;
-  }
-  std::string text = fmt::format("{} acknowledged message{}{}", format_count(all.messages),
-                                 all.messages == 1 ? "" : "s",
-                                 all.needs_review || all.messages == 0 ? " and other changes" : "");
-  if (!all.first_at.is_never())
-    text += fmt::format(", from {} to {}", format_time(Instant{wall_ms(all.first_at.ms)}),
-                        format_time(Instant{wall_ms(all.last_at.ms)}));
-  return Json{{"messages", all.messages}, {"text", std::move(text)}};
-}
 
 Json parse_diverged_report(const std::string& text) {
   const Result<Json> report = parse_json(text);
@@ -52,6 +28,13 @@ bool has_open(const Json& report) {
   return !part_of(report, "open").empty();
 }
 
+// Returns the members of a report that stand for problems.
+Json problems_in(const Json& report) {
+  return Json{{"node", text_of(report, "node")},
+              {"open", part_of(report, "open")},
+              {"users", text_of(report, "users")}};
+}
+
 }  // namespace
 
 // The notes are read at once, so that the peer learns of them before this node is in sync.
@@ -59,9 +42,15 @@ DivergedService::DivergedService(const AdminParts& parts)
     : parts_(parts),
       directory_(parts.config.data_dir + "/diverged"),
       node_(parts.config.node_id),
-      own_(Json{{"node", node_}, {"open", describe_open(directory_)}}),
+      own_(diverged_problems(data())),
       peer_(parse_diverged_report(
-          is_in_pair(parts.config) ? read_file(directory_ + "/peer").value_or("") : "")) {}
+          is_in_pair(parts.config) ? read_file(directory_ + "/peer").value_or("") : "")) {
+  own_["node"] = node_;
+}
+
+DivergedData DivergedService::data() const {
+  return {directory_, parts_.data.state->config().snapshot()};
+}
 
 void DivergedService::start(DeliverFunction deliver) {
   deliver_ = std::move(deliver);
@@ -77,15 +66,20 @@ void DivergedService::poll(Problems& problems, Instant now) {
     std::exchange(awaits_answer_, nullptr)(
         failure("The link to the other node was lost. Run the command again when it is back."));
   }
-  for (const Problem& one : problems.open(ProblemKind::set_aside))
-    if (const Json& report = one.subject == node_ ? own_ : peer_;
-        !has_open(report) || text_of(report, "node") != one.subject)
-      problems.end(one.kind, one.subject);
-  for (const Json* report : {&own_, &peer_}) {
-    const std::string text = text_of(part_of(*report, "open"), "text");
-    if (!text.empty())
-      problems.record({ProblemKind::set_aside, text_of(*report, "node"), {}, text, {}, 0}, now);
-  }
+  if (!own_.value("rows", Json::array()).empty() &&
+      compared_config_ != parts_.data.state->config().digest())
+    execute_here(nullptr, [](const Result<Json>&) {});
+  const auto note = [&](ProblemKind kind, const std::string& own, const std::string& theirs) {
+    const std::string peer = text_of(peer_, "node");
+    for (const Problem& one : problems.open(kind))
+      if (one.subject == node_ ? own.empty() : theirs.empty() || one.subject != peer)
+        problems.end(kind, one.subject);
+    if (!own.empty()) problems.record({kind, node_, {}, own, {}, 0}, now);
+    if (!theirs.empty()) problems.record({kind, peer, {}, theirs, {}, 0}, now);
+  };
+  note(ProblemKind::set_aside, text_of(part_of(own_, "open"), "text"),
+       text_of(part_of(peer_, "open"), "text"));
+  note(ProblemKind::deleted_user, text_of(own_, "users"), text_of(peer_, "users"));
   replay_automatically(now);
 }
 
@@ -93,8 +87,9 @@ void DivergedService::read_peer_report() {
   const std::string text = parts_.pair->peer_status().peer_report(Report::Kind::diverged);
   if (text.empty() || std::exchange(peer_text_, text) == text) return;
   const Json before = std::exchange(peer_, parse_diverged_report(text));
-  if (const Json open = part_of(peer_, "open"); open != part_of(before, "open"))
-    post([this, kept = json_text(Json{{"node", text_of(peer_, "node")}, {"open", open}})] {
+  if (part_of(peer_, "open") != part_of(before, "open") ||
+      text_of(peer_, "users") != text_of(before, "users"))
+    post([this, kept = json_text(problems_in(peer_))] {
       Result<void> written = make_private_directory(directory_);
       if (written) written = replace_file(directory_ + "/peer", kept);
       if (!written) parts_.log->warn("{}", written.error().text);
@@ -136,13 +131,14 @@ void DivergedService::execute(const Json& order, const Done& done) {
 }
 
 void DivergedService::execute_here(Json order, Done done) {
-  post([this, order = std::move(order), done = std::move(done)] {
+  compared_config_ = parts_.data.state->config().digest();
+  post([this, data = data(), order = std::move(order), done = std::move(done)] {
     Result<Json> result = order;
-    if (!order.is_null()) result = execute_diverged_order(directory_, order, deliver_);
+    if (!order.is_null()) result = execute_diverged_order(data, order, deliver_);
     Json rows = diverged_list_rows(directory_, node_).value_or(Json::array());
     while (rows.size() > kReportedRowsMax) rows.erase(rows.begin());
-    asio::post(parts_.io, [this, done, result, rows, open = describe_open(directory_)] {
-      own_["open"] = open;
+    asio::post(parts_.io, [this, done, result, rows, problems = diverged_problems(data)] {
+      own_.update(problems);
       own_["rows"] = rows;
       done(result);
       send_report();

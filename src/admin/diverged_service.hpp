@@ -3,12 +3,14 @@
 // commands, so the nodes exchange a report, which is a JSON object:
 //
 //   node, open   the sender, and what is open there: {messages, text}, or nothing
+//   users        the users whose deletion it has set aside, as text
 //   rows         its last rows of `diverged list`
 //   order        an order for the receiver, with a random id; repeated until it is answered
 //   answer       the id of the receiver's last order, with its result or error
 //
-// The peer's `open` is kept in data.dir/diverged/peer, so the problem outlasts a restart while the
-// peer is down. Owned by AdminService; core thread. Orders run on a thread that starts on demand.
+// The peer's `open` and `users` are kept in data.dir/diverged/peer, so the problems outlast a
+// restart while the peer is down. Owned by AdminService; core thread. Orders run on a thread that
+// starts on demand.
 #pragma once
 
 #include "admin/diverged_orders.hpp"
@@ -30,8 +32,8 @@ class DivergedService {
   explicit DivergedService(const AdminParts& parts);
 
   void start(DeliverFunction deliver);
-  // Exchanges reports, records or ends the problem set_aside, and starts an automatic replay if one
-  // is due. Call it twice a second.
+  // Exchanges reports, records or ends the problems set_aside and deleted_user, and starts an
+  // automatic replay if one is due. Call it twice a second.
   void poll(Problems& problems, Instant now);
   // Executes the order on the nodes that it concerns, this one first.
   void execute(const Json& order, const Done& done);
@@ -49,6 +51,7 @@ class DivergedService {
   void send_report();
   void replay_automatically(Instant now);
   [[nodiscard]] bool is_peer_connected() const;
+  [[nodiscard]] DivergedData data() const;
 
   const AdminParts& parts_;
   const std::string directory_;
@@ -56,9 +59,10 @@ class DivergedService {
   DeliverFunction deliver_;
   Json own_;  // The reports of this node and of its peer.
   Json peer_;
-  std::string peer_text_;  // The peer's report as it arrived.
-  Done awaits_answer_;     // Null unless own_ has an order.
-  std::string accepted_;   // The id of the peer's last order.
+  std::string peer_text_;              // The peer's report as it arrived.
+  Done awaits_answer_;                 // Null unless own_ has an order.
+  std::string accepted_;               // The id of the peer's last order.
+  std::uint64_t compared_config_ = 0;  // The digest of the configuration behind `users`.
   // The value of diverged.auto_replay for which the replay is complete.
   std::vector<std::string> replayed_filters_;
   Instant auto_replay_at_;  // The earliest next attempt; never() during one.

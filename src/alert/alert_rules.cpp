@@ -18,13 +18,13 @@ constexpr std::array kMachineProblems = {
     ProblemKind::kubernetes_api,  ProblemKind::relay_failed,   ProblemKind::resyncing,
     ProblemKind::archive_stalled, ProblemKind::no_backup,      ProblemKind::config_refused,
     ProblemKind::alert_failed,    ProblemKind::duplicate_node, ProblemKind::unclean_start,
-    ProblemKind::set_aside};
+    ProblemKind::set_aside,       ProblemKind::deleted_user};
 // The problems that stop the service or endanger the data.
 constexpr std::array kUrgentProblems = {
     ProblemKind::disk_full,           ProblemKind::store_damaged,     ProblemKind::disk_stalled,
     ProblemKind::certificate_expired, ProblemKind::two_primary_sites, ProblemKind::unreachable,
     ProblemKind::possible_loss,       ProblemKind::unclean_start,     ProblemKind::port_blocked,
-    ProblemKind::vip_conflict,        ProblemKind::set_aside};
+    ProblemKind::vip_conflict,        ProblemKind::set_aside,         ProblemKind::deleted_user};
 constexpr std::size_t kClientsNamed = 5;
 
 bool is_about_machine(ProblemKind kind) {
@@ -148,9 +148,9 @@ void AlertRules::find_present(const AlertConfig& config, const AlertFacts& facts
     return;
   }
   for (const Problem& one : open) {
-    // Both nodes report messages that are set aside, because either may be down.
-    if (is_about_machine(kind) && one.subject != facts.node && kind != ProblemKind::set_aside)
-      continue;
+    // Both nodes report data that are set aside, because either may be down.
+    const bool is_for_both = kind == ProblemKind::set_aside || kind == ProblemKind::deleted_user;
+    if (is_about_machine(kind) && one.subject != facts.node && !is_for_both) continue;
     Key key(kind, one.subject);
     if (is_due(one) || announced_.contains(key)) present.emplace(std::move(key), alert_of(one));
   }

@@ -37,6 +37,9 @@ struct Message {
 
 using MessageRef = std::shared_ptr<const Message>;
 
+// The publisher of an operator's message, whether or not it is retained.
+inline constexpr const char* kOperatorPublisher = "tandemqctl";
+
 inline constexpr std::uint32_t kNoDigest = 0;
 // Returns the digest by which a repeated QoS 2 PUBLISH is recognised; never kNoDigest. It is stored
 // and exported, so it must be the same on every machine and in every version.

@@ -16,6 +16,7 @@ void write_replayed(Writer& writer, const ReplayedMessage& replayed) {
   write_message(writer, replayed.message);
   writer.u8(replayed.is_retained ? 1 : 0);
   writer.u8(replayed.needs_routing ? 1 : 0);
+  writer.u8(replayed.may_be_will ? 1 : 0);
   writer.varint(replayed.receivers.size());
   for (const ReplayedMessage::Receiver& receiver : replayed.receivers) {
     writer.varint_bytes(receiver.client_id);
@@ -23,6 +24,8 @@ void write_replayed(Writer& writer, const ReplayedMessage& replayed) {
     writer.u8(receiver.retain ? 1 : 0);
     writer.varint(receiver.subscription_ids.size());
     for (const std::uint32_t id : receiver.subscription_ids) writer.variable_u32(id);
+    writer.varint(receiver.session.size());
+    for (const Mutation& mutation : receiver.session) write_mutation(writer, mutation);
   }
 }
 
@@ -30,6 +33,7 @@ ReplayedMessage read_replayed(Reader& reader) {
   ReplayedMessage replayed{read_message(reader)};
   replayed.is_retained = reader.u8() != 0;
   replayed.needs_routing = reader.u8() != 0;
+  replayed.may_be_will = reader.u8() != 0;
   for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
     ReplayedMessage::Receiver& receiver = replayed.receivers.emplace_back();
     receiver.client_id = reader.varint_bytes();
@@ -38,6 +42,8 @@ ReplayedMessage read_replayed(Reader& reader) {
     receiver.retain = reader.u8() != 0;
     for (std::uint64_t ids = reader.varint(); ids > 0 && reader.ok(); --ids)
       receiver.subscription_ids.push_back(reader.variable_u32());
+    for (std::uint64_t count = reader.varint(); count > 0 && reader.ok(); --count)
+      receiver.session.push_back(read_mutation(reader));
   }
   return replayed;
 }

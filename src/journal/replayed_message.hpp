@@ -1,8 +1,12 @@
 // ReplayedMessage: a message from diverged data, with the deliveries that it still owed. The node
 // that has set it aside stores these bytes, and sends them to the primary. Pure; any thread.
 //
-//   the message (journal/message.hpp) | u8 is_retained | u8 needs_routing | varint count
-//   | count times: text client id | u8 qos | u8 retain | varint count | subscription identifiers
+//   the message (journal/message.hpp) | u8 is_retained | u8 needs_routing | u8 may_be_will
+//   | varint count | count times: text client id | u8 qos | u8 retain
+//     | varint count | subscription identifiers | varint count | mutations
+//
+// Two forms deliver nothing: a Sparkplug NCMD topic asks for the rebirth of its edge node, and a
+// retained message without a payload reports that the value of its topic was deleted.
 #pragma once
 
 #include "journal/mutation.hpp"
@@ -18,11 +22,15 @@ struct ReplayedMessage {
     mqtt::QoS qos{};
     bool retain = false;
     SubscriptionIds subscription_ids;
+    // A SessionOpened and its Subscribed, for a primary that lacks the session. Only the first
+    // delivery of a page to this client has them.
+    std::vector<Mutation> session{};
   };
 
   Message message;
   bool is_retained = false;    // Whether it was the last value of its topic.
   bool needs_routing = false;  // Its receivers are unknown, so it goes to the current subscribers.
+  bool may_be_will = false;    // It is retained, and the record that would tell is gone.
   std::vector<Receiver> receivers{};
 };
 

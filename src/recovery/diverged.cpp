@@ -165,7 +165,8 @@ Result<void> delete_diverged(const std::string& directory, const std::string& na
   const auto path = diverged_path(directory, name);
   if (!path) return tl::unexpected(path.error());
   std::error_code error;
-  for (const std::string_view suffix : {kReplaySuffix, std::string_view(), kNoteSuffix})
+  for (const std::string_view suffix :
+       {kReplaySuffix, kStateSuffix, std::string_view(), kNoteSuffix})
     if (!error) std::filesystem::remove_all(*path + std::string(suffix), error);
   if (error) return failure("{} cannot be deleted: {}", *path, error.message());
   return sync_directory(directory);

@@ -28,6 +28,7 @@ namespace tandemq {
 // The endings of the files that accompany diverged data; see recovery/set_aside.hpp.
 inline constexpr std::string_view kNoteSuffix = ".note";
 inline constexpr std::string_view kReplaySuffix = ".replay";
+inline constexpr std::string_view kStateSuffix = ".state";
 
 // Writes the log from `from` up to its end, `end`, to a new file, and returns the file's path.
 // Creates the directory if necessary.

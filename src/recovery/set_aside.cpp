@@ -32,6 +32,23 @@ void put_checked(std::string& out, ByteView bytes) {
   writer.bytes(bytes);
 }
 
+// Returns the contents of a file with one frame, or nothing if it is damaged.
+std::optional<std::string> read_checked_file(const std::string& path) {
+  const std::string bytes = read_file(path).value_or("");
+  Reader frame(bytes);
+  const std::uint32_t size = frame.u32();
+  const std::uint64_t expected = frame.u64();
+  const ByteView contents = frame.bytes(size);
+  if (!frame.ok() || checksum(contents) != expected) return std::nullopt;
+  return std::string(contents);
+}
+
+Result<void> write_checked_file(const std::string& path, ByteView contents) {
+  std::string bytes;
+  put_checked(bytes, contents);
+  return replace_file(path, bytes);
+}
+
 bool is_sparkplug_data(const Message& message) {
   return parse_sparkplug(message.topic).type != SparkplugTopic::Type::none;
 }
@@ -40,9 +57,11 @@ bool is_sparkplug_data(const Message& message) {
 struct TailSurvey {
   SetAsideNote note;
   bool acknowledges = false;
+  bool configures = false;
   MessageId first{UINT64_MAX};  // The first message.
   std::set<MessageId> wills;
-  std::map<std::string, MessageId> retained;  // The last value of each topic.
+  std::map<std::string, MessageId> retained;  // The last value of each topic; none if deleted.
+  std::set<std::string> rebirths;             // The NCMD topics of the edge nodes that published.
 
   void cover(Instant at) {
     note.first_at = std::min(note.first_at, at);
@@ -50,13 +69,19 @@ struct TailSurvey {
   }
   // The reserved topics have the positions of sinks and the Sparkplug certificates.
   [[nodiscard]] bool is_from_client(const Message& message) const {
-    // Where the records are gone, only a will that is not retained can be recognised.
-    const bool is_will = message.id >= first ? wills.contains(message.id)
-                                             : !message.retain && !message.publisher.empty() &&
-                                                   first_id(message) == message.id;
+    // Where the records are gone, a will is known by its publisher, unless it is retained.
+    const bool is_of_client = !message.publisher.empty() && first_id(message) == message.id &&
+                              message.publisher != kOperatorPublisher;
+    const bool is_will =
+        message.id >= first ? wills.contains(message.id) : is_of_client && !message.retain;
     return !is_will && !is_reserved(message.topic);
   }
   void count(const Message& message) {
+    // Most Sparkplug data have QoS 0, and leave only the certificate of a birth in the log.
+    const std::string_view birth = birth_of_certificate(message.topic);
+    const SparkplugTopic node = parse_sparkplug(birth.empty() ? message.topic : birth);
+    if (node.is_from_node() && node.type != SparkplugTopic::Type::ndeath)
+      rebirths.insert(node.node_topic("NCMD"));
     if (!is_from_client(message)) return;
     ++note.messages;
     note.needs_review = note.needs_review || is_sparkplug_data(message);
@@ -77,10 +102,11 @@ void survey_record(TailSurvey& survey, const OpenedRecord& record) {
   }
   for (std::size_t index = 0; index < record.mutations.size(); ++index) {
     const Mutation& mutation = record.mutations[index];
-    if (std::holds_alternative<ConfigPut>(mutation)) survey.note.needs_review = true;
+    if (std::holds_alternative<ConfigPut>(mutation))
+      survey.configures = survey.note.needs_review = true;
     // This may be an expiry, but also a deletion that was acknowledged, and that no replay repeats.
     if (const auto* cleared = std::get_if<RetainedCleared>(&mutation)) {
-      survey.retained.erase(cleared->topic);
+      survey.retained[cleared->topic] = MessageId::none;
       survey.acknowledges = survey.note.needs_review = true;
       survey.cover(record.at);
     }
@@ -103,20 +129,32 @@ class ReplayWriter {
 
   // Leaves out the messages that are never replayed.
   void add(const ReplayedMessage& replayed) {
-    if (!survey_.is_from_client(replayed.message) || is_sparkplug_data(replayed.message)) return;
-    std::string bytes;
-    Writer writer(bytes);
-    write_replayed(writer, replayed);
-    put_checked(unwritten_, bytes);
-    if (unwritten_.size() >= kReplayWriteBytes) flush();
+    if (survey_.is_from_client(replayed.message) && !is_sparkplug_data(replayed.message))
+      put(replayed);
   }
+  // Adds the deletions of retained values, and the requests for a rebirth.
   Result<void> finish() {
+    const auto put_topic = [this](const std::string& topic, bool is_deletion) {
+      ReplayedMessage replayed{{}, is_deletion};
+      replayed.message.topic = topic;
+      is_deletion ? add(replayed) : put(replayed);
+    };
+    for (const auto& [topic, id] : survey_.retained)
+      if (id == MessageId::none) put_topic(topic, true);
+    for (const std::string& topic : survey_.rebirths) put_topic(topic, false);
     flush();
     if (written_) written_ = file_.sync();
     return written_ ? rename_file(path_ + ".part", path_) : written_;
   }
 
  private:
+  void put(const ReplayedMessage& replayed) {
+    std::string bytes;
+    Writer writer(bytes);
+    write_replayed(writer, replayed);
+    put_checked(unwritten_, bytes);
+    if (unwritten_.size() >= kReplayWriteBytes) flush();
+  }
   void flush() {
     if (written_) written_ = file_.append(unwritten_);
     unwritten_.clear();
@@ -166,8 +204,9 @@ std::map<MessageId, MessageRef> load_owed(const SetAsideFacts& facts, std::span<
   return bodies;
 }
 
-ReplayedMessage replayed_of(const Message& message, std::span<const Owed> owed) {
+ReplayedMessage replayed_of(const Message& message, std::span<const Owed> owed, MessageId logged) {
   ReplayedMessage replayed{message};
+  replayed.may_be_will = message.retain && message.id < logged;
   for (const Owed& one : owed) {
     if (one.session == nullptr) {
       replayed.is_retained = true;
@@ -181,14 +220,40 @@ ReplayedMessage replayed_of(const Message& message, std::span<const Owed> owed) 
   return replayed;
 }
 
+// The session of a bridge is left out, because it is useless without the bridge.
+Result<void> write_state(const std::string& path, const State& state, const std::vector<Owed>& owed,
+                         bool with_config) {
+  std::string bytes;
+  Writer writer(bytes);
+  std::set<SessionId> written;
+  for (const Owed& one : owed) {
+    if (one.session == nullptr || !written.insert(one.session->id).second) continue;
+    const Session& session = *one.session;
+    if (state.bridge_of(session) != nullptr) continue;
+    write_mutation(writer, SessionOpened{session.id, session.client_id, session.user_name,
+                                         session.expiry_s, session.opened_at, true});
+    for (const std::string& filter : session.filters) {
+      const Subscription& own = *state.subscriptions().find(filter, session.id);
+      write_mutation(writer,
+                     Subscribed{session.id, filter, encode_options(own.options), own.identifier});
+    }
+  }
+  if (with_config)
+    for (const auto& entry : state.config().snapshot()) write_mutation(writer, *entry);
+  return write_checked_file(path + std::string(kStateSuffix), bytes);
+}
+
 Result<void> write_owed(const std::string& path, const SetAsideFacts& facts, TailSurvey& survey) {
   const std::vector<Owed> all =
       find_owed(*facts.state, facts.is_complete ? survey.first : facts.first);
+  if (auto written = write_state(path, *facts.state, all, survey.configures || !facts.is_complete);
+      !written)
+    return written;
   ReplayWriter writer(path, survey);
   for (std::span<const Owed> rest = all; !rest.empty();) {
     for (const auto& [id, body] : load_owed(facts, rest)) {
       const auto end = std::ranges::upper_bound(rest, id, {}, &Owed::id);
-      if (body) writer.add(replayed_of(*body, {rest.begin(), end}));
+      if (body) writer.add(replayed_of(*body, {rest.begin(), end}, survey.first));
       if (body && id < survey.first) survey.count(*body);
       if (!body) survey.note.needs_review = true;
       rest = {end, rest.end()};
@@ -231,11 +296,7 @@ Result<void> set_aside(const std::string& path, const SetAsideFacts& facts) {
 SetAsideNote read_note(const std::string& path) {
   const std::string note_path = path + std::string(kNoteSuffix);
   if (is_missing(note_path)) return {};
-  const std::string bytes = read_file(note_path).value_or("");
-  Reader frame(bytes);
-  const std::uint32_t size = frame.u32();
-  const std::uint64_t expected = frame.u64();
-  const ByteView fields = frame.bytes(size);
+  const std::string fields = read_checked_file(note_path).value_or("");
   Reader reader(fields);
   SetAsideNote note;
   note.status = static_cast<SetAsideNote::Status>(reader.u8());
@@ -247,8 +308,7 @@ SetAsideNote read_note(const std::string& path) {
     const std::string filter(reader.varint_bytes());
     note.progress[filter] = reader.varint();
   }
-  if (reader.ok() && checksum(fields) == expected && note.status <= SetAsideNote::Status::dismissed)
-    return note;
+  if (reader.ok() && note.status <= SetAsideNote::Status::dismissed) return note;
   return {.status = SetAsideNote::Status::open, .needs_review = true};
 }
 
@@ -265,19 +325,41 @@ Result<void> write_note(const std::string& path, const SetAsideNote& note) {
     writer.varint_bytes(filter);
     writer.varint(offset);
   }
-  std::string bytes;
-  put_checked(bytes, fields);
-  return replace_file(path + std::string(kNoteSuffix), bytes);
+  return write_checked_file(path + std::string(kNoteSuffix), fields);
+}
+
+Result<SetAsideState> read_set_aside_state(const std::string& path) {
+  const std::string state_path = path + std::string(kStateSuffix);
+  SetAsideState state;
+  if (is_missing(state_path)) return state;
+  const std::optional<std::string> bytes = read_checked_file(state_path);
+  if (!bytes) return failure("{} is damaged.", state_path);
+  std::string client_id;
+  for (Reader reader(*bytes); reader.size() > 0;) {
+    Mutation mutation = read_mutation(reader);
+    if (!reader.ok()) return failure("{} is damaged.", state_path);
+    if (const auto* opened = std::get_if<SessionOpened>(&mutation)) client_id = opened->client_id;
+    if (auto* entry = std::get_if<ConfigPut>(&mutation)) {
+      state.config.push_back(std::make_shared<ConfigPut>(std::move(*entry)));
+    } else {
+      state.sessions[client_id].push_back(std::move(mutation));
+    }
+  }
+  return state;
+}
+
+std::vector<std::string> set_aside_paths(const std::string& directory) {
+  std::vector<std::string> paths;
+  for (const std::string& name : list_directory(directory).value_or(FileNames()))
+    if (const auto path = diverged_path(directory, name)) paths.push_back(*path);
+  return paths;
 }
 
 std::map<std::string, SetAsideNote> open_notes(const std::string& directory) {
   std::map<std::string, SetAsideNote> notes;
-  for (const std::string& name : list_directory(directory).value_or(FileNames())) {
-    const auto path = diverged_path(directory, name);
-    if (!path) continue;
-    if (SetAsideNote note = read_note(*path); note.status == SetAsideNote::Status::open)
-      notes.emplace(*path, std::move(note));
-  }
+  for (const std::string& path : set_aside_paths(directory))
+    if (SetAsideNote note = read_note(path); note.status == SetAsideNote::Status::open)
+      notes.emplace(path, std::move(note));
   return notes;
 }
 

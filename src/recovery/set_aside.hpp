@@ -1,11 +1,12 @@
 // Decides what diverged data (recovery/diverged.hpp) mean for the operator, and keeps track of
-// their replay. Two files accompany a tail or a full copy with the name NAME:
+// their replay. Three files accompany a tail or a full copy with the name NAME:
 //
 //   NAME.note     one frame with a SetAsideNote
 //   NAME.replay   one frame for each message to replay (journal/replayed_message.hpp), oldest first
+//   NAME.state    one frame with the mutations of a SetAsideState
 //   frame: u32 size | u64 checksum of the bytes | bytes
 //
-// Version 1.0.0 wrote neither. Any thread, but only one at a time writes.
+// Version 1.0.0 wrote none of them. Any thread, but only one at a time writes.
 #pragma once
 
 #include "base/result.hpp"
@@ -52,12 +53,24 @@ struct SetAsideFacts {
   const Store* store = nullptr;  // The store of that State.
 };
 
-// Writes the two files for the tail or the full copy at `path`.
+// The parts of the State at the end of a tail that the primary may lack.
+struct SetAsideState {
+  // The receivers of the replay, by client id; see ReplayedMessage::Receiver::session.
+  std::map<std::string, std::vector<Mutation>> sessions;
+  ConfigSnapshot config;  // Empty if the tail is known not to have changed the configuration.
+};
+
+// Writes the files for the tail or the full copy at `path`.
 Result<void> set_aside(const std::string& path, const SetAsideFacts& facts);
 
 // Returns the note of the data at `path`. One that cannot be read counts as open.
 SetAsideNote read_note(const std::string& path);
 Result<void> write_note(const std::string& path, const SetAsideNote& note);
+// Returns the State of the data at `path`, which is empty if none was saved. Fails if it is
+// damaged.
+Result<SetAsideState> read_set_aside_state(const std::string& path);
+// Returns the paths of all tails and full copies in the directory.
+std::vector<std::string> set_aside_paths(const std::string& directory);
 // Returns the open notes in the directory, by the path of their data.
 std::map<std::string, SetAsideNote> open_notes(const std::string& directory);
 

@@ -30,21 +30,23 @@ void add_names(std::string& summary, const char* verb, const TextLines& names) {
   append_item(summary, fmt::format("{} {}", verb, join(names, ", ", kNamesInSummary)), "; ");
 }
 
+// Returns the lines of a password file by user.
+std::map<std::string_view, std::string_view> user_lines(const ItemContent& content) {
+  std::map<std::string_view, std::string_view> users;
+  for (const std::string_view each : lines_of_item(content))
+    if (const std::string_view line = trim(each); !line.empty() && line.front() != '#')
+      // A line without a colon may be a password that was typed in the wrong place.
+      if (const std::size_t colon = line.find(':'); colon != std::string_view::npos)
+        users.emplace(line.substr(0, colon), line);
+  return users;
+}
+
 ItemDiff diff_of_users(const ItemContent& before, const ItemContent& after) {
-  const auto users_of = [](const ItemContent& content) {
-    std::map<std::string_view, std::string_view> users;
-    for (const std::string_view each : lines_of_item(content))
-      if (const std::string_view line = trim(each); !line.empty() && line.front() != '#')
-        // A line without a colon may be a password that was typed in the wrong place.
-        if (const std::size_t colon = line.find(':'); colon != std::string_view::npos)
-          users.emplace(line.substr(0, colon), line);
-    return users;
-  };
-  auto gone = users_of(before);
+  auto gone = user_lines(before);
   TextLines added;
   TextLines changed;
   TextLines removed;
-  for (const auto& [user, line] : users_of(after)) {
+  for (const auto& [user, line] : user_lines(after)) {
     const auto old = gone.extract(user);
     if (!old || old.mapped() != line) (old ? changed : added).push_back(user);
   }
@@ -122,6 +124,21 @@ ItemDiff diff_of_whole(ItemKind kind, const ItemContent& before, const ItemConte
   return diff;
 }
 
+void append_diff(std::vector<std::string>& lines, const ItemDiff& diff) {
+  lines.push_back(diff.summary);
+  for (const std::string& line : diff.lines) lines.push_back("  " + line);
+}
+
+// Returns the newest version that both histories have, or else the oldest of `lost`.
+const ConfigVersion& last_shared_version(const ConfigHistory& lost, const ConfigHistory& kept) {
+  const ConfigVersion* shared = &lost.versions().front();
+  for (const ConfigVersion& own : lost.versions())
+    if (const ConfigVersion* const other = kept.find(own.number);
+        other != nullptr && other->at == own.at && other->summary == own.summary)
+      shared = &own;
+  return *shared;
+}
+
 }  // namespace
 
 ItemDiff diff_of(std::string_view name, const ItemContent& before, const ItemContent& after) {
@@ -171,11 +188,27 @@ Result<std::vector<std::string>> describe_version(const ConfigHistory& history,
     const auto before = history.content(old);
     const auto after = history.content(item);
     if (!before || !after) return tl::unexpected((before ? after : before).error());
-    const ItemDiff diff = diff_of(name, *before, *after);
-    lines.push_back(diff.summary);
-    for (const std::string& line : diff.lines) lines.push_back("  " + line);
+    append_diff(lines, diff_of(name, *before, *after));
   }
   return lines;
+}
+
+LostChanges lost_changes(const ConfigHistory& lost, const ConfigHistory& kept) {
+  LostChanges changes;
+  if (lost.newest() == nullptr) return changes;
+  const ConfigVersion& shared = last_shared_version(lost, kept);
+  for (const auto& [name, item] : lost.newest()->items) {
+    const StoredItem* const old = shared.find(name);
+    const ItemContent before = old == nullptr ? nullptr : lost.content(*old).value_or(nullptr);
+    const ItemContent current = kept.content(name);
+    if (item.hash == hash_of(before) || item.hash == hash_of(current)) continue;
+    const ItemDiff diff = diff_of(name, before, lost.content(name));
+    append_diff(changes.lines, diff);
+    auto old_lines = user_lines(before);
+    for (const auto& [user, line] : user_lines(current))
+      if (diff.removed_users.contains(user) && old_lines[user] == line) changes.users.emplace(user);
+  }
+  return changes;
 }
 
 }  // namespace tandemq

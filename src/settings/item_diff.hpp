@@ -26,4 +26,11 @@ ItemDiff diff_of(std::string_view name, const ItemContent& before, const ItemCon
 Result<std::vector<std::string>> describe_version(const ConfigHistory& history,
                                                   const ConfigVersion& version);
 
+struct LostChanges {
+  std::vector<std::string> lines;  // In the form of describe_version().
+  std::set<std::string> users;     // The deleted users whose old passwords are still valid.
+};
+// Returns the changes that `lost` has made since it diverged from `kept`, and that `kept` lacks.
+LostChanges lost_changes(const ConfigHistory& lost, const ConfigHistory& kept);
+
 }  // namespace tandemq

@@ -103,6 +103,8 @@ TEST_CASE("either node reports what the other has set aside") {
     CHECK(node.run(20s) == Lines{"problem set_aside a"});
     node.repair(ProblemKind::set_aside, "a");
     CHECK(node.run(2min) == Lines{"resolved set_aside a"});
+    node.faults = {{ProblemKind::deleted_user, "a"}};
+    CHECK(node.run(20s) == Lines{"problem deleted_user a"});
   }
 }
 

@@ -32,6 +32,20 @@ TEST_CASE("a rule that moves to another user shows, with its line numbers") {
   CHECK(diff_of("acl", make_content(""), nullptr).summary == "acl: unset, so all topics are open");
 }
 
+TEST_CASE("a deletion in a lost history matters while the user's old password is valid") {
+  const auto with_users = [](const ConfigHistory& history, const char* users, std::int64_t at) {
+    return history.with(history.append({{"passwd", make_content(users)}}, Instant{at}, "", ""));
+  };
+  const ConfigHistory shared = with_users(ConfigHistory({}), "anna:1\nbob:2\ncarl:3\n", 1);
+  const ConfigHistory lost = with_users(shared, "anna:1\n", 2);
+  CHECK(lost_changes(lost, shared).users == std::set<std::string>{"bob", "carl"});
+  const LostChanges changes = lost_changes(lost, with_users(shared, "bob:9\ncarl:3\ndora:4\n", 3));
+  CHECK(changes.users == std::set<std::string>{"carl"});
+  CHECK(changes.lines == std::vector<std::string>{"passwd: removed bob, carl"});
+  CHECK(lost_changes(lost, with_users(shared, "anna:1\n", 3)).lines.empty());
+  CHECK(lost_changes(shared, lost).lines.empty());
+}
+
 TEST_CASE("a large change is cut short") {
   std::string before;
   std::string after;

@@ -55,8 +55,9 @@ constexpr Command kDivergedCommands[] = {
      .group = Group::failover,
      .description =
          "Delivers the messages in diverged data to the sessions that still waited for them. They "
-         "arrive after newer messages. Wills and Sparkplug data are left out, and the primary's "
-         "retained values stay. Run it on either node; if it is interrupted, run it again.",
+         "arrive after newer messages. Wills are left out, and Sparkplug nodes are asked for a "
+         "rebirth instead. The primary's retained values, users and rules stay, and the "
+         "differences are listed. Run it on either node; if it is interrupted, run it again.",
      .effect = Effect::configures,
      .place = Place::node,
      .response = Response::live,
@@ -64,7 +65,10 @@ constexpr Command kDivergedCommands[] = {
      .columns = {{"published", "PUBLISHED", Show::count},
                  {"no_subscriber", "TO NO SUBSCRIBER", Show::count},
                  {"skipped", "SKIPPED", Show::count},
-                 {"reasons", "REASONS"}}},
+                 {"sessions", "RESTORED SESSIONS", Show::count},
+                 {"rebirths", "REBIRTHS", Show::count},
+                 {"reasons", "REASONS"},
+                 {"differences", "DIFFERENCES"}}},
 
     {.name = "diverged deliver",
      .group = Group::internal,

@@ -65,7 +65,10 @@ diverged replay:
   published: integer The number of messages published.
   no_subscriber: integer The number of those that had no subscriber.
   skipped: integer The number of messages skipped.
+  sessions?: integer The number of sessions that were restored on the primary.
+  rebirths?: integer The number of Sparkplug edge nodes that were asked for a rebirth.
   reasons?: {integer} What was left out, and how often.
+  differences?: [text] The first 50 changes to settings and retained values that stay undone.
 
 diverged dismiss:
   dismissed: integer The number of entries that were dismissed.

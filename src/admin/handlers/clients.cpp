@@ -147,7 +147,7 @@ Result<Json> publish(const AdminContext& admin, const Json& arguments) {
   message.payload = std::move(*payload);
   message.qos = static_cast<mqtt::QoS>(arguments.value("qos", 0));
   message.retain = arguments.value("retain", false);
-  message.publisher = "tandemqctl";
+  message.publisher = kOperatorPublisher;
   const auto expiry = arguments.find("expiry");
   const std::int64_t expiry_s = expiry == arguments.end() ? -1 : expiry->get<std::int64_t>();
   const auto routed = change(admin, [message, expiry_s](Step& step) {

@@ -5,7 +5,6 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/diverged_rows.hpp"
 #include "admin/handlers/handlers.hpp"
-#include "broker/messages/replay.hpp"
 #include "broker/operate.hpp"
 
 #include <cstddef>
@@ -109,19 +108,9 @@ Result<Json> delete_tail(const AdminContext& admin, const Json& arguments) {
 }
 
 Result<Json> deliver_replayed(const AdminContext& admin, const Json& arguments) {
-  const Result<std::string> bytes = get_payload(arguments, "payload");
-  if (!bytes) return tl::unexpected(bytes.error());
-  const auto page = std::make_shared<std::vector<ReplayedMessage>>();
-  Reader reader(*bytes);
-  while (reader.size() > 0) page->push_back(read_replayed(reader));
-  if (!reader.ok()) return failure("The messages are malformed.");
-  const auto totals = change(admin, [page](Step& step) { return replay_messages(step, *page); });
-  if (!totals) return tl::unexpected(totals.error());
-  Json row{{"published", totals->published},
-           {"no_subscriber", totals->no_subscriber},
-           {"skipped", totals->skipped}};
-  for (const auto& [reason, count] : totals->reasons) row["reasons"][reason] = count;
-  return row;
+  const auto delivery = prepare_delivery(arguments);
+  if (!delivery) return tl::unexpected(delivery.error());
+  return change(admin, *delivery);
 }
 
 }  // namespace

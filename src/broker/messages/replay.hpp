@@ -1,7 +1,7 @@
 // Delivers the messages of diverged data on the primary. A message keeps its time, its identity and
 // its path between sites, so that sinks and other sites recognise a repetition. It becomes retained
-// only if its topic has no value here. Like an import, a replay may exceed the limits of a queue.
-// Core thread.
+// only if its topic has no value here. A missing session is restored with its subscriptions. Like
+// an import, a replay may exceed the limits on queues and sessions. Core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -19,6 +19,10 @@ struct ReplayTotals {
   std::uint64_t published = 0;
   std::uint64_t no_subscriber = 0;  // Included in `published`.
   std::uint64_t skipped = 0;
+  std::uint64_t sessions = 0;  // The restored sessions.
+  std::uint64_t rebirths = 0;  // The Sparkplug edge nodes that were asked for a rebirth.
+  // A line for each retained value that stays here although the other node had changed it.
+  std::vector<std::string> differences;
   std::map<std::string, std::uint64_t> reasons;  // The omissions, counted by reason.
 };
 

@@ -71,6 +71,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Has set aside data that the other node lacked: {detail}.",
      "See them with 'tandemqctl diverged list'. On either node, run 'tandemqctl diverged replay' "
      "to deliver them late, or 'tandemqctl diverged dismiss'."},
+    {Kind::deleted_user, "deleted_user", 1, 10s, 10s,
+     "Has set aside the deletion of users, who can therefore still log in: {detail}.",
+     "Delete them again with 'tandemqctl passwd delete', or change their passwords. To keep them "
+     "as they are, run 'tandemqctl diverged delete' after the replay."},
     {Kind::possible_loss, "possible_loss", 1, 1min, 24h,
      "Acknowledged messages may have been lost when {detail}.",
      "Check whether your applications miss messages from just before the crash. To prevent this, "

@@ -31,6 +31,7 @@ enum class ProblemKind : std::uint8_t {
   resyncing,              // A damaged node that is not primary.
   duplicate_node,         // A node that refuses a clone of its peer or of a follower.
   set_aside,              // A node whose diverged data are neither replayed nor dismissed.
+  deleted_user,           // A node whose diverged data delete a user that still exists.
   possible_loss,          // The primary, after a crash of all machines that had unsynced records.
   unclean_start,          // A node whose previous process did not stop in order.
   archive_stalled,        // A node.

@@ -67,6 +67,34 @@ TEST_CASE("a replayed message without a persistent session is a drop, and is not
   CHECK(lab.state().message_count() == 0);
 }
 
+TEST_CASE("a missing session is restored with its valid subscriptions, and expires again") {
+  Lab lab;
+  ReplayedMessage replayed = set_aside_for("c");
+  replayed.receivers[0].session = {SessionOpened{SessionId{5}, "c", "anna", 60, Instant{1}, true},
+                                   Subscribed{SessionId{5}, "t", 1, 9},
+                                   Subscribed{SessionId{5}, "", 1, 0}};
+  CHECK(replay_in(lab, replayed)->sessions == 1);
+  CHECK(replay_in(lab, replayed)->sessions == 0);
+  const Session& session = *lab.state().find_session("c");
+  CHECK(session.user_name == "anna");
+  CHECK(session.filters == std::set<std::string, std::less<>>{"t"});
+  CHECK(session.outgoing.size() == 2);
+  lab.advance(61s);
+  CHECK(lab.state().session_count() == 0);
+}
+
+TEST_CASE("a message that may be a will is skipped only if its client has that will here") {
+  Lab lab;
+  lab.join(v5("c", 60)).disconnect();
+  lab.join(with_will(v5("device"), will("t", "offline")));
+  ReplayedMessage replayed = set_aside_for("c");
+  replayed.may_be_will = true;
+  replayed.message.publisher = "device";
+  CHECK(replay_in(lab, replayed)->published == 1);
+  replayed.message.payload = "offline";
+  CHECK(replay_in(lab, replayed)->skipped == 1);
+}
+
 TEST_CASE("nothing is replayed while the disk is nearly full") {
   Lab lab;
   lab.join(v5("c", 60)).disconnect();

@@ -8,10 +8,11 @@ import time
 from support import wire
 from support.alert_servers import Webhook
 from support.ctl import ctl_of
+from support.diverged import (KEEP, await_problem, expect_messages, force_b, publishing, set_aside,
+                              tails)
 from support.monitoring import metrics, value
 from support.pair import rows
 
-KEEP = {"session_expiry": 1000}
 EXPIRY_S = 1
 IDENTIFIED = {**KEEP, "user_property": [("tandemq-message", "1")]}
 
@@ -20,10 +21,6 @@ def refused(node, *words):
     done = node.ctl(*words)
     assert done.returncode == 1 and not done.stdout, (done.returncode, done.stdout)
     return done.stderr
-
-
-def tails(node):
-    return node.ask_rows("diverged list")
 
 
 def publish_alone(node):
@@ -39,63 +36,10 @@ def publish_alone(node):
     return time.monotonic() + EXPIRY_S
 
 
-def force_b(one, alone=publish_alone):
-    """Leaves `a` stopped, with records that `b` lacks. Returns the result of `alone(a)`."""
-    a, b = one.nodes
-    with a.connected(client_id="reader", clean=False, props=KEEP) as reader:
-        reader.subscribe(("t/#", 2), ("spBv1.0/#", 1))
-    one.await_sync()
-    b.kill()
-    result = alone(a)
-    a.kill()
-    b.launch()
-    one.promote(b, "--force")
-    b.await_port()
-    with b.connected() as sender:
-        sender.publish("t/x", b"meanwhile", 1)
-        sender.publish("own", b"own", 1, 2, retain=True)
-    return result
-
-
-def await_problem(one, pattern):
-    """Waits until the problem set_aside matches on both nodes."""
-    for node in one.nodes:
-        one.until(lambda: re.fullmatch(pattern, node.problem("set_aside")),
-                  f"'{pattern}' on {node.name}")
-
-
-def set_aside(one, alone):
-    """Returns the result of `alone(a)`, once `a` follows `b` and both report the problem."""
-    result = force_b(one, alone)
-    one.nodes[0].launch()
-    one.await_sync()
-    await_problem(one, "a: .*")
-    return result
-
-
-def publishing(*topics, payload=b""):
-    """Returns a function for force_b(). Each payload begins with the index of its topic."""
-    def publish(node):
-        with node.connected() as sender:
-            for index, topic in enumerate(topics):
-                sender.send(wire.publish(topic, b"%d" % index + payload, 1, index + 1))
-                if index % 10 == 9 or index == len(topics) - 1:
-                    for _ in range(index % 10 + 1):
-                        sender.expect(wire.PUBACK)
-    return publish
-
-
-def expect_messages(one, *payloads):
-    with one.connected(client_id="reader", clean=False, props=KEEP) as reader:
-        for payload in ("meanwhile", *payloads):
-            reader.take(payload)
-        reader.expect_silence()
-
-
 def diverge(one):
     """`b` has led since `a`, which is back and has cut off its tail. Its name."""
     a = one.nodes[0]
-    expired_at = force_b(one)
+    expired_at = force_b(one, publish_alone)
     a.launch()
     one.await_sync()
     one.until(lambda: tails(a), "the tail to be cut off")
@@ -240,23 +184,29 @@ def test_a_replay_brings_only_what_was_pending_and_keeps_its_identity(pair):
             reader.expect(wire.PUBLISH, topic="t/will")
             sender.publish("spBv1.0/g/NDATA/n", b"data", 1)
             sender.publish("own", b"of a", 1, retain=True)
+            sender.publish("old", b"", 1, retain=True)
         return in_flight.props["user_property"]
 
     one = pair()
     a, b = one.nodes
+    with a.connected() as sender:
+        sender.publish("old", b"old", 1, retain=True)
     identity = set_aside(one, serve)
     await_problem(one, ".*: 5 acknowledged messages and other changes, .*")
     with b.connected() as newcomer:
-        newcomer.subscribe(("t/#", 1))
+        newcomer.subscribe(("t/#", 1), ("spBv1.0/#", 1))
         assert rows(a, "diverged", "replay") == [
-            {"published": 1, "no_subscriber": 0, "skipped": 1,
-             "reasons": {"the primary keeps its retained value": 1}}]
+            {"published": 1, "no_subscriber": 0, "skipped": 1, "rebirths": 1,
+             "reasons": {"the primary keeps its retained value": 2},
+             "differences": ["retained value of own: changed", "retained value of old: deleted"]}]
+        request = newcomer.expect(wire.PUBLISH, topic="spBv1.0/g/NCMD/n")
+        assert b"Node Control/Rebirth" in request.payload
         newcomer.expect_silence()
     with b.connected(client_id="reader", clean=False, props=IDENTIFIED) as reader:
         reader.take("meanwhile")
         assert reader.take("in flight").props["user_property"] == identity
         reader.expect_silence()
-    assert [row["topic"] for row in rows(b, "retained", "list")] == ["own"]
+    assert sorted(row["topic"] for row in rows(b, "retained", "list")) == ["old", "own"]
     assert b.ask("retained get", topic="own")["payload"] == "own"
     one.await_equal()
 
@@ -280,15 +230,19 @@ def test_a_replay_that_ends_halfway_continues_there_after_a_crash(pair):
 
 def test_messages_that_the_log_no_longer_holds_are_replayed_too(pair):
     def fill(node):
+        ctl_of(node).text("publish", "--qos=1", "t/x", "of the operator")
         publishing(*["t/x"] * 100, payload=padding)(node)
         one.until(lambda: node.ask("store info")["first_lsn"] > 10, "the log to be trimmed")
 
     padding = b"." * 100_000
     one = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=1M")
+    with one.connected() as sender:
+        sender.publish("old", b"from before the split", 1, retain=True)
     set_aside(one, fill)
-    await_problem(one, ".*: 100 acknowledged messages.*")
-    assert rows(one.primary, "diverged", "replay")[-1]["published"] == 100
-    expect_messages(one, *(b"%d" % index + padding for index in range(100)))
+    await_problem(one, ".*: 101 acknowledged messages.*")
+    assert rows(one.primary, "diverged", "replay") == [
+        {"published": 101, "no_subscriber": 0, "skipped": 0}]
+    expect_messages(one, "of the operator", *(b"%d" % index + padding for index in range(100)))
 
 
 def test_only_the_listed_topics_are_replayed_automatically(pair):
@@ -311,11 +265,12 @@ def test_an_automatic_replay_of_everything_ends_the_problem(pair):
     expect_messages(one, "0")
 
 
-def expect_harmless_tail(one):
+def expect_harmless_tail(one, entries=1):
     a = one.nodes[0]
     a.launch()
     one.await_equal()
-    assert [row["state"] for row in a.ask_rows("diverged list", all=True)] == ["unacknowledged"]
+    states = [row["state"] for row in a.ask_rows("diverged list", all=True)]
+    assert states == ["unacknowledged"] * entries
     assert not tails(a) and not any(node.problem("set_aside") for node in one.nodes)
 
 
@@ -333,8 +288,7 @@ def test_a_tail_with_only_a_will_is_no_problem(pair):
     expect_harmless_tail(one)
 
 
-def test_a_tail_that_was_never_acknowledged_is_no_problem(pair, proxy):
-    one = pair(peer_ports=proxy.between)
+def fail_over_with_a_tail(one, proxy):
     a, b = one.nodes
     with a.connected() as sender:
         one.await_equal()
@@ -346,7 +300,31 @@ def test_a_tail_that_was_never_acknowledged_is_no_problem(pair, proxy):
     proxy.cut()
     proxy.to["b"].resume()
     one.promote(b)
+
+
+def test_a_tail_that_was_never_acknowledged_is_no_problem(pair, proxy):
+    one = pair(peer_ports=proxy.between)
+    fail_over_with_a_tail(one, proxy)
     expect_harmless_tail(one)
+
+
+def test_such_a_tail_is_no_problem_after_a_crash_during_the_full_sync(pair, proxy):
+    one = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=1M",
+               peer_ports=proxy.between)
+    a, b = one.nodes
+    with a.connected(client_id="reader", clean=False, props=KEEP) as reader:
+        reader.subscribe(("t/#", 1))
+    fail_over_with_a_tail(one, proxy)
+    b.await_port()
+    publishing(*["t/x"] * 100, payload=b"." * 100_000)(b)
+    one.until(lambda: b.ask("store info")["first_lsn"] > 10, "the log to be trimmed")
+    proxy.to["a"].stall(after_bytes=1_000_000)
+    a.launch()
+    a.await_text("a full sync from b begins")
+    a.kill()
+    proxy.cut()
+    proxy.to["a"].resume()
+    expect_harmless_tail(one, entries=2)
 
 
 def test_a_tail_is_named_without_its_directory_and_a_damaged_one_is_said_to_be(pair):
@@ -372,7 +350,7 @@ def test_a_tail_is_named_without_its_directory_and_a_damaged_one_is_said_to_be(p
 def block_export(one):
     """Returns when `a` reports that it cannot export its tail."""
     a = one.nodes[0]
-    force_b(one)
+    force_b(one, publish_alone)
     a.data("diverged").touch()
     a.launch()
     reason = "the records that b lacks cannot be exported"
