@@ -71,7 +71,7 @@ RUNS ?= 10000
 SEED ?= 0
 sim: $(UNIT_TESTS)
 	$(Q)TANDEMQ_SIM_SEED=$(SEED) TANDEMQ_SIM_SEEDS=$(RUNS) $< \
-	  -tc='a default pair*,a pair keeps*,bridged sites keep*'
+	  -tc='a default pair*,a split pair*,a pair keeps*,bridged sites keep*'
 
 # Verifies failover/model with spin, including the outcome of each wrong order of steps.
 model:

@@ -104,6 +104,7 @@ void PairNode::cut_tail(Lsn lsn) {
   tell("cuts its tail behind " + std::to_string(lsn) + ", its log ended at " +
        std::to_string(end.lsn));
   stop_following();
+  if (world_.loses_tail) world_.loses_tail(index_, lsn);
   world_.judge.exported(index_, end, lsn + 1);
   world_.judge.cut(index_, end, lsn);
   if (!has(PairFault::keeps_the_tail)) {
@@ -175,6 +176,7 @@ void PairNode::installed(const Position& at) {
   tell("has a snapshot of " + std::to_string(at.lsn));
   const Position end = life.standby->end();
   stop_following();
+  if (world_.loses_tail) world_.loses_tail(index_, life.standby->snapshot_fork());
   const Lsn from = std::max(life.standby->snapshot_fork() + 1, store_->first_lsn());
   if (from <= end.lsn) world_.judge.exported(index_, end, from);
   if (file_.damage == NodeState::Damage::incomplete)

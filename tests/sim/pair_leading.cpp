@@ -160,6 +160,7 @@ void PairNode::fulfil() {
   if (!alone && world_.runs(other(index_))) world_.judge.paired();
   tell(alone ? "goes on alone" : "has a standby in sync");
   feed.confirm_change(world_.now);
+  if (alone && world_.goes_alone) world_.goes_alone(index_);
 }
 
 void PairNode::watch_move() {

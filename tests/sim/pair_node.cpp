@@ -99,6 +99,7 @@ void PairNode::start() {
   life_->flushing = config_.replication.mode == ReplicationMode::flushed;
   life_->writer->set_flush(life_->flushing, world_.now);
   life_->dial_at = world_.now;
+  if (world_.started) world_.started(index_);
   make_controller();
   open_paths();
   note_disk();

@@ -59,6 +59,10 @@ struct PairWorld {
   // Callbacks for when a node's process is about to end, and when a node starts to lead.
   std::function<void(NodeIndex)> ends = nullptr;
   std::function<void(NodeIndex)> led = nullptr;
+  // Callbacks for when a node has started, goes on alone, and gives up its log after `fork`.
+  std::function<void(NodeIndex)> started = nullptr;
+  std::function<void(NodeIndex)> goes_alone = nullptr;
+  std::function<void(NodeIndex, Lsn fork)> loses_tail = nullptr;
   // The actual position of a node's log.
   std::function<Durable(NodeIndex)> disk_of = nullptr;
   // Switches a node off.
