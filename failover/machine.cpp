@@ -42,8 +42,7 @@ bool starts_pair_now(const Facts& facts, const Settings& settings) {
 bool lets_peer_claim_first(const Facts& facts, const Settings& settings, Instant now) {
   const Eligibility& own = facts.eligibility;
   const bool misses_gateway = facts.has_gateways && !gateway_responds(facts, settings, now);
-  const bool may_have_less =
-      !facts.peer_dialled || (own.peer_end && is_ahead(*own.peer_end, own.end));
+  const bool may_have_less = !own.peer_end || is_ahead(*own.peer_end, own.end);
   return !facts.carrier_gone_at.is_never() || (facts.witness.own && misses_gateway) ||
          (facts.witness.has_rebooted && may_have_less);
 }
