@@ -86,7 +86,10 @@ struct OnEvent {
   }
   void operator()(SentAll&) {
     connection.page_sent = true;
-    if (connection.phase == ConnectionPhase::ready) continue_retained(step, connection);
+    connection.page_bytes = 0;
+    if (connection.phase != ConnectionPhase::ready) return;
+    pump(step, connection);
+    continue_retained(step, connection);
   }
   void operator()(PasswordChecked&) {}
   void operator()(Throttled& event) {

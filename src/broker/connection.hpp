@@ -104,7 +104,7 @@ struct Connection {
   bool blocked : 1 = false;      // The publisher waits for room in a queue or on the disk.
   bool read_paused : 1 = false;  // Reading is paused because too much is parked.
   bool will_set : 1 = false;     // The State holds a will of this connection.
-  bool page_sent : 1 = true;     // The last page of retained messages has reached the kernel.
+  bool page_sent : 1 = true;     // No page waits to reach the kernel, see pace().
   bool held : 1 = false;         // Reading is paused because memory is short.
   bool hung_up : 1 = false;      // The client closed its side before CONNACK.
   bool refused : 1 = false;      // A refusal is being delayed; further packets are ignored.
@@ -122,6 +122,7 @@ struct Connection {
   std::uint32_t session_expiry_s = 0;
   // The low bits of received_bytes when apply_memory_pressure() last measured it.
   std::uint32_t measured_bytes = 0;
+  std::uint32_t page_bytes = 0;  // The bytes that pace() has counted since the outbox was empty.
   SessionId session = SessionId::none;
   std::uint16_t max_topic_alias = 0;  // The Topic Alias Maximum announced in CONNACK.
   std::uint16_t outstanding = 0;      // The deliveries in flight on this connection.

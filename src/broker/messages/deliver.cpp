@@ -111,8 +111,11 @@ bool would_fill_sink(const BrokerContext& context, const Connection& connection,
 
 // Returns whether there is something to send or to send again, and room for it.
 bool can_send_next(const Step& step, const Connection& connection, const Outgoing& outgoing) {
-  return connection.resent < outgoing.size() && connection.outstanding < send_window(connection) &&
-         !would_fill_outbox(step.context, connection, outgoing[connection.resent]);
+  if (connection.resent >= outgoing.size() || connection.outstanding >= send_window(connection))
+    return false;
+  const Delivery next = outgoing[connection.resent];
+  return (connection.page_sent || next.qos != mqtt::QoS::at_most_once) &&
+         !would_fill_outbox(step.context, connection, next);
 }
 
 // Resends what an earlier connection left in flight, in order and with the same packet ids
@@ -176,7 +179,9 @@ void send_next(Step& step, Connection& connection) {
 // Sends at most a page. Returns the work that it took, in messages.
 std::size_t send_page(Step& step, Connection& connection) {
   Page page(step);
+  const bool paces = step.context.policy.config.mqtt.queue_qos0;
   resend(step, connection, page);
+  if (paces && page.bytes > 0) pace(step, connection, page.bytes);
   const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
   if (outgoing.queued_count() > 0) step.context.backpressure.room_made = true;
   while (page.has_room() && connection.resent == outgoing.inflight_count() &&
@@ -185,6 +190,7 @@ std::size_t send_page(Step& step, Connection& connection) {
     if (next.on_disk() && !next.expired_at(step.now)) break;
     page.add(next);
     send_next(step, connection);
+    if (paces) pace(step, connection, next.size());
   }
   const bool has_more = can_send_next(step, connection, outgoing);
   fetch_ahead(step, connection, has_more);
@@ -233,6 +239,20 @@ void pump(Step& step, Connection& connection) {
   // After most acknowledgements everything has been sent.
   if (connection.resent < step.state.session(connection.session)->outgoing.size())
     send_page(step, connection);
+}
+
+void pace(Step& step, Connection& connection, std::size_t bytes) {
+  constexpr std::size_t kHeaderBytes = 16;
+  const std::uint32_t most = step.context.policy.config.limits.outbox_bytes / 2;
+  const std::size_t total = connection.page_bytes + bytes + kHeaderBytes;
+  connection.page_bytes = static_cast<std::uint32_t>(std::min<std::size_t>(total, most));
+  if (total >= most) end_page(step, connection);
+}
+
+void end_page(Step& step, Connection& connection) {
+  if (!connection.page_sent) return;
+  connection.page_sent = false;
+  step.send(connection, NotifyWhenSent{});
 }
 
 void continue_sending(Step& step) {

@@ -34,6 +34,12 @@ void assign(Step& step, const Session& session, Connection* connection, const Me
 // Sends as many messages as the client's in-flight window allows: first those that an earlier
 // connection left unacknowledged, then queued ones. This step sends at most one page.
 void pump(Step& step, Connection& connection);
+// Counts `bytes` that the client gets from a backlog or as retained messages. No window limits
+// those at QoS 0, and a full outbox would drop them. So this ends the page at half of
+// limits.outbox_bytes.
+void pace(Step& step, Connection& connection, std::size_t bytes);
+// Clears Connection::page_sent until the client's output so far has reached the kernel.
+void end_page(Step& step, Connection& connection);
 // Sends the next page to clients that have more to receive. Called once per tick.
 void continue_sending(Step& step);
 

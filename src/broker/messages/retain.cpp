@@ -22,7 +22,8 @@ bool is_wanted(const Step& step, const Connection& connection, const Subscriptio
   return step.context.policy.access->may_receive(connection.identity(), message.topic);
 }
 
-// Sends the messages of at most `topics` topics, moves the cursor, and returns how many there were.
+// Sends the messages of at most `topics` topics, as far as pace() allows. Moves the cursor, and
+// returns the number of topics that were found.
 std::size_t send_page(Step& step, Connection& connection, const std::string& filter,
                       TopicCursor& cursor, std::size_t topics) {
   const Session& session = *step.state.session(connection.session);
@@ -37,6 +38,10 @@ std::size_t send_page(Step& step, Connection& connection, const std::string& fil
   std::vector<TopicTree::Found> found;
   step.state.retained_topics().match(filter, cursor, topics, found);
   for (const TopicTree::Found& topic : found) {
+    if (!connection.page_sent) {
+      cursor = {std::string(topic.topic), false};
+      break;
+    }
     const MessageRef message = step.state.retained(topic.value);
     if (!is_wanted(step, connection, subscription, *message)) continue;
     auto qos =
@@ -52,6 +57,7 @@ std::size_t send_page(Step& step, Connection& connection, const std::string& fil
     }
     assign(step, session, message,
            {static_cast<mqtt::QoS>(qos), true, 0, subscription_ids_of(subscription)});
+    pace(step, connection, message->size());
   }
   return found.size();
 }
@@ -103,10 +109,8 @@ void continue_retained(Step& step, Connection& connection) {
     step.apply(RetainedProgress{session.id, filter, cursor.from, cursor.done});
     walks = step.state.retained_walks(session.id);
     if (walks == nullptr) return;
-    if (cursor.done && scanned < kPageTopics && !step.must_yield()) continue;
-    // The next page follows when the client has received this one.
-    connection.page_sent = false;
-    return step.send(connection, NotifyWhenSent{});
+    if (!cursor.done || !connection.page_sent || scanned >= kPageTopics || step.must_yield())
+      return end_page(step, connection);
   }
 }
 

@@ -125,6 +125,48 @@ TEST_CASE("many retained messages come in pages, each when the one before is wit
   CHECK(pages == std::vector<std::size_t>{500, 500, 200});
 }
 
+TEST_CASE("no burst of retained or queued QoS 0 messages is large enough to fill the outbox") {
+  enum class Burst : std::uint8_t { one_filter, many_filters, many_packets, queue };
+  constexpr std::size_t kCount = 40;
+  for (const Burst burst :
+       {Burst::one_filter, Burst::many_filters, Burst::many_packets, Burst::queue}) {
+    for (const std::size_t size : {1'000U, 30'000U, 300'000U}) {
+      Config config = quiet();
+      config.limits.outbox_bytes = 100'000;
+      config.mqtt.queue_qos0 = true;
+      Lab lab(config);
+      Client& publisher = lab.join(v5("p"));
+      if (burst == Burst::queue) {
+        Client& earlier = lab.join(v5("c", 60));
+        earlier.subscribe("t/#");
+        earlier.disconnect();
+      }
+      mqtt::Subscribe all{1, {}, {}};
+      for (std::size_t i = 0; i < kCount; ++i) {
+        publisher.publish(retained("t/" + std::to_string(i), std::string(size, 'x')));
+        all.entries.push_back(entry("t/" + std::to_string(i)));
+      }
+      Client& client = lab.open();
+      client.answers_asked = false;
+      client.send(v5("c", 60));
+      if (burst == Burst::one_filter) client.send(mqtt::Subscribe{1, {}, {entry("t/#")}});
+      if (burst == Burst::many_filters) client.send(all);
+      if (burst == Burst::many_packets)
+        for (const auto& filter : all.entries) client.send(mqtt::Subscribe{1, {}, {filter}});
+      std::size_t received = 0;
+      for (;; client.taken()) {
+        lab.advance(0ms);
+        const auto page = static_cast<std::size_t>(std::ranges::count_if(
+            client.all(), [](const std::string& line) { return line.starts_with("t/"); }));
+        CHECK(page * size <= config.limits.outbox_bytes / 2 + size);
+        received += page;
+        if (!client.asked()) break;
+      }
+      CHECK(received == kCount);
+    }
+  }
+}
+
 TEST_CASE("one SUBSCRIBE with many filters gets its retained messages in pages, too") {
   Lab lab;
   retain_many(lab, 400);

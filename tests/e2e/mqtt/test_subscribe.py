@@ -268,3 +268,14 @@ def test_shared_unsubscribe(broker, version):
             one.publish(topic, str(n), 1)
             two.take(str(n))
         one.expect_silence()
+
+
+def test_a_slow_subscriber_gets_retained_messages_that_exceed_its_outbox(daemon):
+    one = daemon()
+    topics = {f"camera/{number}" for number in range(80)}
+    with one.connected() as camera, one.connected() as viewer:
+        for topic in topics:
+            camera.publish(topic, bytes(300_000), qos=1, retain=True)
+        viewer.subscribe(("camera/#", 0))
+        camera.ping()  # The viewer reads nothing until the broker has sent what it can.
+        assert {viewer.expect(wire.PUBLISH).topic for _ in topics} == topics
