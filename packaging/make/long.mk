@@ -46,7 +46,7 @@ long-failovers:
 long-budgets:
 	$(STEP) packaging/install_deps <(echo valgrind)
 	$(call each_step,$(BENCH_SCRIPT),balancer bookkeeping config_change console_strangers scrub \
-	  slow_line sparkplug stalled_disk stop upgrades)
+	  slow_devices slow_line sparkplug stalled_disk stop upgrades)
 long-bench:
 	$(call each_step,tests/bench/run --%,hostile replicated kafka)
 long-bridges:

@@ -37,7 +37,7 @@ struct Origin {
   bool fast_path : 1 = false;  // Its hub can forward messages from and to it, see FastRoute.
   bool relayed : 1 = false;    // The client is connected through the standby.
   std::uint16_t listener_number = 0;  // The number in ListenerConfig, or 0 without a listener.
-  std::chrono::duration<std::uint32_t, std::milli> waited{};  // The time from accept to Opened.
+  std::chrono::duration<std::uint32_t, std::milli> waited{};  // The time that its setup took.
   Instant opened_at;                                          // Set by the broker.
   // The user name in the client's certificate, or empty if it has none. Null if this listener does
   // not take user names from certificates.

@@ -21,6 +21,7 @@ BufferSizes buffer_sizes(const MemoryConfig& memory) {
   sizes.hashes_bytes = limit / 4;
   sizes.connect_input_bytes = std::min(32 * kMegabyte, limit / 16);
   sizes.input_bytes = std::min(256 * kMegabyte, limit / 4);
+  sizes.handshake_bytes = std::min(512 * kMegabyte, limit / 16);
   return sizes;
 }
 

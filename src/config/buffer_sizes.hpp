@@ -19,6 +19,7 @@ struct BufferSizes {
   // Incomplete packets per network thread, from clients before and after their login.
   std::uint64_t connect_input_bytes = 0;
   std::uint64_t input_bytes = 0;
+  std::uint64_t handshake_bytes = 0;  // Unfinished TLS handshakes per network thread.
 };
 
 // Returns the sizes of the buffers and caches as shares of `memory.max_bytes`, where 0 means no

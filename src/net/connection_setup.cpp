@@ -22,14 +22,12 @@ using SetupClock = std::chrono::steady_clock;
 
 // Handshake steps per turn, so that other sockets are not delayed.
 constexpr std::size_t kStepsMax = 4;
-// The time that a handshake may stall while others wait for its slot.
-constexpr Seconds kStallMax = 1s;
 constexpr Seconds kRefusalLogInterval = 1s;
 constexpr Seconds kRefusalMax = 1s;  // The time for a client to read why it was refused.
 
 }  // namespace
 
-ConnectionSetup::ConnectionSetup(const LimitsConfig& limits, Callbacks callbacks)
+ConnectionSetup::ConnectionSetup(const ListenerLimits& limits, Callbacks callbacks)
     : limits_(limits), callbacks_(std::move(callbacks)) {}
 
 // ---------------------------------------------------------------- stages
@@ -40,7 +38,7 @@ void ConnectionSetup::begin(ClientSocket& socket, std::unique_ptr<Origin> origin
     return callbacks_.serve(socket, std::move(origin));
   Newcomer& newcomer = newcomers_[socket.id];
   newcomer.origin = std::move(origin);
-  newcomer.accepted_at = newcomer.progress_at = SetupClock::now();
+  newcomer.began_at = SetupClock::now();
   newcomer.proxy = transport.proxy;
   newcomer.websocket = transport.websocket;
   if (transport.proxy != ProxyUse::none) return begin_stage(socket, Phase::proxy_header);
@@ -64,7 +62,7 @@ void ConnectionSetup::end_handshake(ClientSocket& socket) {
 }
 
 void ConnectionSetup::finish(ClientSocket& socket) {
-  const auto waited = SetupClock::now() - newcomer_of(socket).accepted_at;
+  const auto waited = SetupClock::now() - newcomer_of(socket).began_at;
   std::unique_ptr<Origin> origin = std::move(newcomer_of(socket).origin);
   newcomers_.erase(socket.id);
   origin->waited = std::chrono::floor<Milliseconds>(waited);
@@ -81,30 +79,25 @@ bool ConnectionSetup::advance(ClientSocket& socket, bool has_ended) {
 
 bool ConnectionSetup::wants_input(const ClientSocket& socket) const {
   if (socket.phase != Phase::handshaking) return true;
-  return !socket.send_waiting && !newcomers_.at(socket.id).queued;
+  return !socket.send_waiting && newcomers_.at(socket.id).handshake != Newcomer::Handshake::queued;
 }
 
 void ConnectionSetup::check(ClientSocket& socket, TimePoint now) {
   const Newcomer& late = newcomer_of(socket);
-  const bool is_late = now - late.accepted_at >= limits_.connect_timeout;
-  const bool is_stalled = late.has_slot && now - late.progress_at >= kStallMax;
+  const bool is_late = late.handshake != Newcomer::Handshake::queued &&
+                       now - late.began_at >= limits_.of(0).connect_timeout;
   if (is_late && socket.phase == Phase::proxy_header)
     return refuse_header(socket, "it took longer than limits.connect_timeout_ms");
   if (is_late && socket.phase == Phase::handshaking)
     return refuse_handshake(socket, "the handshake took longer than limits.connect_timeout_ms");
   if (is_late) return refuse_upgrade(socket, refuse_late_upgrade());
-  if (is_stalled && !handshakes_queued_.empty())
-    return refuse_handshake(socket, "the client sent nothing for a second while others waited");
   callbacks_.watch(socket);
 }
 
 bool ConnectionSetup::forget(const ClientSocket& socket) {
-  const auto found = newcomers_.find(socket.id);
-  if (found == newcomers_.end()) return false;
-  Newcomer gone = std::move(found->second);
-  newcomers_.erase(found);
-  release_slot(gone);
-  return true;
+  handshakes_.remove(socket.id);
+  if (handshakes_.has_waiting()) callbacks_.schedule_turn();
+  return newcomers_.erase(socket.id) > 0;
 }
 
 void ConnectionSetup::log_refusal(const std::string& what, const Origin& origin,
@@ -169,29 +162,44 @@ void ConnectionSetup::refuse_header(ClientSocket& socket, const std::string& rea
 
 // ---------------------------------------------------------------- TLS handshake
 
+void ConnectionSetup::begin_turn() {
+  const std::size_t running_max = limits_.buffers().handshake_bytes / kHandshakeBytes;
+  for (std::size_t steps = std::exchange(handshake_steps_, 0); steps < kStepsMax; ++steps) {
+    const auto start = handshakes_.start_next(running_max);
+    if (!start) return;
+    if (start->evicted)
+      refuse_handshake(*callbacks_.find(*start->evicted),
+                       "its address has the most unfinished handshakes, and others are waiting");
+    ClientSocket& socket = *callbacks_.find(start->begins);
+    newcomer_of(socket).handshake = Newcomer::Handshake::admitted;
+    newcomer_of(socket).began_at = SetupClock::now();
+    callbacks_.update_interest(socket);
+  }
+  if (handshakes_.has_waiting()) callbacks_.schedule_turn();
+}
+
 bool ConnectionSetup::advance_handshake(ClientSocket& socket, bool has_ended) {
+  using Handshake = Newcomer::Handshake;
   TlsStream& tls = *socket.tls;
   Newcomer& client = newcomer_of(socket);
-  // The poller reports the socket again later.
-  if (handshake_steps_ >= kStepsMax || client.queued) return false;
-  if (!client.has_slot) {
-    // The client has not received our part of the handshake, so the handshake cannot succeed.
-    if (has_ended) {
-      callbacks_.count(NetEvent::tls_failed);
-      callbacks_.remove(socket, "closed by the client");
-      return false;
-    }
-    if (handshakes_ >= kHandshakesMax) {
-      client.queued = true;
-      handshakes_queued_.push_back(socket.id);
-      callbacks_.update_interest(socket);
-      return false;
-    }
-    acquire_slot(client);
+  // The client has not received our part of the handshake, so the handshake cannot succeed.
+  if (has_ended && client.handshake != Handshake::running) {
+    callbacks_.count(NetEvent::tls_failed);
+    callbacks_.remove(socket, "closed by the client");
+    return false;
   }
+  if (client.handshake == Handshake::unseen) {
+    client.handshake = Handshake::queued;
+    handshakes_.add(socket.id, client_network(client.origin->address));
+    callbacks_.schedule_turn();
+    callbacks_.update_interest(socket);
+    return false;
+  }
+  // The poller reports the socket again later.
+  if (handshake_steps_ >= kStepsMax || client.handshake == Handshake::queued) return false;
+  client.handshake = Handshake::running;
   ++handshake_steps_;
   callbacks_.schedule_turn();  // The end of the turn resets the step count.
-  client.progress_at = SetupClock::now();
   const TlsStream::Step step = tls.handshake();
   if (step == TlsStream::Step::failed) {
     refuse_handshake(socket, tls.failure());
@@ -202,7 +210,7 @@ bool ConnectionSetup::advance_handshake(ClientSocket& socket, bool has_ended) {
     callbacks_.update_interest(socket);
     return false;
   }
-  release_slot(client);
+  handshakes_.remove(socket.id);
   callbacks_.count(tls.resumed() ? NetEvent::tls_resumed : NetEvent::tls_full);
   // A user name from the proxy takes precedence.
   SharedString& user = client.origin->certificate_user;
@@ -221,40 +229,13 @@ void ConnectionSetup::refuse_handshake(ClientSocket& socket, const std::string& 
     callbacks_.report(HandshakeFailed{socket.id, tls.failed_because(), client.origin->address,
                                       client.origin->listener.text(), reason});
   }
-  release_slot(client);
-  client.queued = false;
+  handshakes_.remove(socket.id);
+  callbacks_.schedule_turn();
   tls.give_up();
   socket.send_waiting = false;
   begin_close(socket, Phase::lingering, reason);
   socket.shut_output();
   callbacks_.update_interest(socket);
-}
-
-void ConnectionSetup::acquire_slot(Newcomer& newcomer) {
-  ++handshakes_;
-  newcomer.has_slot = true;
-  newcomer.queued = false;
-  newcomer.progress_at = SetupClock::now();
-}
-
-void ConnectionSetup::release_slot(Newcomer& newcomer) {
-  if (!std::exchange(newcomer.has_slot, false)) return;
-  --handshakes_;
-  // The newest client is the most likely to be still connected, and to have time left.
-  while (!handshakes_queued_.empty()) {
-    ClientSocket* const next = callbacks_.find(handshakes_queued_.back());
-    handshakes_queued_.pop_back();
-    if (next == nullptr || next->phase != Phase::handshaking) continue;
-    acquire_slot(newcomer_of(*next));
-    return callbacks_.update_interest(*next);
-  }
-}
-
-void ConnectionSetup::forget_queued() {
-  std::erase_if(handshakes_queued_, [this](ConnectionId id) {
-    const auto found = newcomers_.find(id);
-    return found == newcomers_.end() || !found->second.queued;
-  });
 }
 
 // ---------------------------------------------------------------- upgrade to WebSocket

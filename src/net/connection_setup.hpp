@@ -1,14 +1,15 @@
 // ConnectionSetup takes a hub's connections from accept() to the point where they carry MQTT. The
 // stages are the PROXY header, the TLS handshake and the WebSocket upgrade, each only if the
 // listener uses it. All stages of a connection share one Origin, one deadline
-// (limits.connect_timeout_ms after accept) and one way to refuse. A handshake costs about a
-// millisecond of CPU time, so both the number of concurrent handshakes and the steps per turn of
-// the loop are limited. Owned by a Hub, and used on its thread.
+// (limits.connect_timeout_ms) and one way to refuse. A handshake costs about a millisecond of CPU
+// time, so the steps per turn of the loop are limited, and running handshakes go before new ones.
+// Their number is limited by their memory. Owned by a Hub, and used on its thread.
 #pragma once
 
 #include "broker/event.hpp"
-#include "config/limits_config.hpp"
+#include "config/listeners/listener_limits.hpp"
 #include "net/client_socket.hpp"
+#include "net/handshake_queue.hpp"
 #include "net/net_event.hpp"
 
 #include <chrono>
@@ -19,7 +20,6 @@
 #include <span>
 #include <string>
 #include <unordered_map>
-#include <vector>
 
 namespace tandemq {
 
@@ -42,8 +42,8 @@ class ConnectionSetup {
  public:
   using TimePoint = ClientSocket::TimePoint;
 
-  // The maximum number of concurrent TLS handshakes. Further connections wait, and are not read.
-  static constexpr std::size_t kHandshakesMax = 256;
+  // The memory of a running handshake, as measured with OpenSSL 3.0.
+  static constexpr std::size_t kHandshakeBytes = 50'000;
 
   struct Callbacks {
     std::function<ClientSocket*(ConnectionId)> find;
@@ -60,13 +60,14 @@ class ConnectionSetup {
     std::function<void(const std::string&)> log;
   };
 
-  // Keeps a reference to `limits`, the node's limits, which must outlive this object.
-  ConnectionSetup(const LimitsConfig& limits, Callbacks callbacks);
+  // Keeps a reference to `limits`, which must outlive this object.
+  ConnectionSetup(const ListenerLimits& limits, Callbacks callbacks);
 
   // Starts the first stage of a new connection: PROXY header, TLS or WebSocket. If the transport
   // has none, calls Callbacks::serve at once.
   void begin(ClientSocket& socket, std::unique_ptr<Origin> origin, const Transport& transport);
-  void begin_turn() { handshake_steps_ = 0; }
+  // Renews the budget of handshake steps, and lets waiting handshakes use the rest of the last one.
+  void begin_turn();
   // Continues the PROXY header or the TLS handshake of a ready socket. `has_ended` says that the
   // peer has hung up. Returns true if the handshake is done and further input is already buffered.
   [[nodiscard]] bool advance(ClientSocket& socket, bool has_ended);
@@ -75,10 +76,9 @@ class ConnectionSetup {
   std::span<char> read_upgrade(ClientSocket& socket, std::span<char> bytes);
   [[nodiscard]] bool wants_input(const ClientSocket& socket) const;
   [[nodiscard]] bool has_newcomers() const { return !newcomers_.empty(); }
-  // Refuses the connection if its setup has exceeded limits.connect_timeout_ms, or if its TLS
-  // handshake is stalled while others wait. Otherwise arranges another check.
+  // Refuses the connection if its setup has exceeded limits.connect_timeout_ms. Otherwise arranges
+  // another check.
   void check(ClientSocket& socket, TimePoint now);
-  void forget_queued();  // Removes closed connections from the handshake queue.
   // Drops the setup state of a closed socket. Returns true if it was still in setup, so that the
   // core never learned of it, and false otherwise.
   bool forget(const ClientSocket& socket);
@@ -86,13 +86,12 @@ class ConnectionSetup {
  private:
   struct Newcomer {
     std::unique_ptr<Origin> origin;
-    TimePoint accepted_at;
+    TimePoint began_at;  // The time of the accept, or the end of the wait in the HandshakeQueue.
     ProxyUse proxy = ProxyUse::none;
     std::shared_ptr<const ListenerWebSocket> websocket;
-    std::string bytes;      // The PROXY header or upgrade request received so far.
-    TimePoint progress_at;  // The time of the last handshake step.
-    bool has_slot = false;  // Whether it counts towards kHandshakesMax.
-    bool queued = false;    // Whether it waits for a handshake slot.
+    std::string bytes;  // The PROXY header or upgrade request received so far.
+    enum class Handshake : std::uint8_t { unseen, queued, admitted, running };
+    Handshake handshake = Handshake::unseen;
   };
 
   Newcomer& newcomer_of(const ClientSocket& socket) { return newcomers_.at(socket.id); }
@@ -110,18 +109,15 @@ class ConnectionSetup {
 
   [[nodiscard]] bool advance_handshake(ClientSocket& socket, bool has_ended);
   void refuse_handshake(ClientSocket& socket, const std::string& reason);
-  void acquire_slot(Newcomer& newcomer);
-  void release_slot(Newcomer& newcomer);  // Passes the slot on to a queued connection.
 
   void end_upgrade(ClientSocket& socket, UpgradeResponse response);
   void refuse_upgrade(ClientSocket& socket, UpgradeResponse response);
 
-  const LimitsConfig& limits_;
+  const ListenerLimits& limits_;
   const Callbacks callbacks_;
   std::unordered_map<ConnectionId, Newcomer> newcomers_;
-  std::size_t handshakes_ = 0;       // The number of slots in use.
+  HandshakeQueue handshakes_;
   std::size_t handshake_steps_ = 0;  // The number of steps in this turn.
-  std::vector<ConnectionId> handshakes_queued_;
   TimePoint refusal_logged_at_;
 };
 

@@ -31,7 +31,7 @@ Hub::Hub(asio::io_context& io, std::uint8_t sink, const ListenerLimits& limits,
                 if (ends_turn) end_turn();
               }),
       slots_(sink),
-      setup_(limits_, setup_callbacks()),
+      setup_(limits_by_listener_, setup_callbacks()),
       throttle_(loop_, [this](ConnectionId id) { return resume(id); }),
       fast_path_(loop_, events_, sink, fast_path_callbacks()),
       buffer_(std::make_unique<char[]>(kBufferBytes)) {}
@@ -211,7 +211,6 @@ void Hub::watch(ClientSocket& socket) {
 
 void Hub::sweep() {
   const Clock::time_point now = Clock::now();
-  setup_.forget_queued();
   for (const ConnectionId id : std::exchange(watched_, {})) {
     ClientSocket* socket = find(id);
     if (socket == nullptr) continue;

@@ -1,3 +1,4 @@
+#include "config/config.hpp"
 #include "mqtt/encode.hpp"
 #include "net/hub.hpp"
 #include "net/tls/ticket_keys.hpp"
@@ -13,7 +14,6 @@
 
 #include <doctest/doctest.h>
 #include <openssl/ssl.h>
-#include <sys/socket.h>
 
 namespace tandemq {
 namespace {
@@ -181,45 +181,38 @@ TEST_CASE("the core hears nothing of a handshake that does not end") {
   CHECK(loop.count<Opened>() == 0);
 }
 
-TEST_CASE("while as many handshakes as may be are under way others wait, and go on then") {
+TEST_CASE("handshakes beyond their memory wait, and one address keeps no other one out") {
   const TlsLab lab;
-  LimitsConfig limits;
-  limits.connect_timeout = 60'000ms;
-  Loopback loop(limits);
+  Config config;
+  config.memory.max_bytes = 1;
+  config.limits.connect_timeout = 60s;
+  const ListenerLimits limits(config);
+  Loopback loop;
+  loop.hub.set_limits(limits);
   const Context context = lab.context();
-  std::vector<std::unique_ptr<TlsPeer>> half;
-  std::vector<int> descriptors;
-  for (std::size_t i = 1; i < ConnectionSetup::kHandshakesMax; ++i) {
+  const auto begin_handshake = [&](const char* address) {
     const auto [accepted, client] = tests::make_connection();
-    loop.hub.offer(accepted, std::make_unique<Origin>(), {context});
-    descriptors.push_back(client);
-    half.push_back(std::make_unique<TlsPeer>(client, lab.settings, nullptr));
-    half.back()->shake();
+    auto origin = std::make_unique<Origin>();
+    origin->address = address;
+    loop.hub.offer(accepted, std::move(origin), {context});
+    auto peer = std::make_unique<TlsPeer>(client, lab.settings, nullptr);
+    REQUIRE_FALSE(peer->shake());
+    return peer;
+  };
+  std::vector<std::unique_ptr<TlsPeer>> slow;
+  while (slow.size() < limits.buffers().handshake_bytes / ConnectionSetup::kHandshakeBytes) {
+    slow.push_back(begin_handshake("10.0.0.1:1"));
+    REQUIRE(loop.run_until([&] { return slow.back()->has_answer(); }));
   }
-  // The client's last word is all that is missing.
-  REQUIRE(loop.run_until([&] {
-    std::size_t answered = 0;
-    for (const auto& peer : half) answered += peer->has_answer() ? 1 : 0;
-    return answered == half.size();
-  }));
-  auto finishing = dial(loop, context, lab.settings);  // Takes the last place.
-  finishing->shake();
-  REQUIRE(loop.run_until([&] { return finishing->has_answer(); }));
-  // A client that has been silent for a second loses its place, and all this may have taken as
-  // long. So each of the others sends the first byte of its next record.
-  for (const int descriptor : descriptors)
-    REQUIRE(::send(descriptor, "\x14", 1, MSG_NOSIGNAL) == 1);
-  loop.io.restart();
-  loop.io.poll();
-  auto last = dial(loop, context, lab.settings);
-  REQUIRE_FALSE(last->shake());
-  auto plain = loop.connect();  // Is served although it came later.
-  plain->send(bytes_of(mqtt::Ping{}));
-  REQUIRE(loop.run_until([&] { return loop.count<Received>() == 1; }));
-  CHECK_FALSE(last->has_answer());
-  REQUIRE(loop.run_until([&] { return finishing->shake(); }));
-  REQUIRE(loop.run_until([&] { return last->shake(); }));
-  REQUIRE(loop.run_until([&] { return loop.count<Opened>() == 3; }));
+  auto waiting = begin_handshake("10.0.0.1:1");
+  auto other = begin_handshake("10.0.0.2:1");
+  REQUIRE(loop.run_until([&] { return other->has_answer(); }));
+  CHECK_FALSE(waiting->has_answer());
+  CHECK(loop.hub.counters().count(NetEvent::tls_failed) == 1);
+  REQUIRE(loop.run_until([&] { return other->shake(); }));
+  REQUIRE(loop.run_until([&] { return waiting->shake(); }));
+  for (std::size_t i = 1; i < slow.size(); ++i) REQUIRE(slow[i]->shake());
+  REQUIRE(loop.run_until([&] { return loop.count<Opened>() == slow.size() + 1; }));
 }
 
 TEST_CASE("a client is whom its certificate names") {

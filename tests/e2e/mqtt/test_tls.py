@@ -21,6 +21,7 @@ from support.paths import DAEMON
 from support.ports import free_port
 from support.profile import PASSWORD, TOOL_LOGIN, USER, add_rules
 from support.real_clients import Sub
+from support.slow_devices import SlowDevices
 from support.tls_client import TLS, At, Door, TlsClient, context, handshakes, s_client, tls_pub
 from support.wait import wait_until
 
@@ -173,8 +174,7 @@ def test_garbage_instead_of_a_handshake(daemon, door, said):
 
 @contextlib.contextmanager
 def stalled_handshakes(door):
-    """Opens more connections than handshakes begin at once. They send a ClientHello, half of one,
-    or nothing."""
+    """Opens many connections, which send a ClientHello, half of one, or nothing."""
     hello = ssl.MemoryBIO(), ssl.MemoryBIO()
     half = context(door.authority).wrap_bio(*hello, server_hostname="localhost")
     with contextlib.suppress(ssl.SSLWantReadError):
@@ -194,23 +194,20 @@ def stalled_handshakes(door):
 def test_stalled_handshakes_hold_nobody_up(daemon, door):
     """The others get in although no stalled handshake reaches the timeout."""
     one = daemon(door.option(), ANY_PORT, "--limits.connect_timeout_ms=600000")
-
-    def gets_in():
-        began = time.monotonic()
-        try:
+    with stalled_handshakes(door):
+        for _ in range(20):
             with door.connected() as client:
                 client.ping()
-        except (AssertionError, ConnectionError, ssl.SSLError):
-            # On a busy machine this client can stall for a second too, and then loses its place.
-            if time.monotonic() - began < 1:
-                raise
-            return False
-        return True
+        wait_until(lambda: handshakes(one)["full"] == 20, "the handshakes to be counted")
 
-    with stalled_handshakes(door):
-        count = sum(gets_in() for _ in range(20))
-        assert count >= 18
-        wait_until(lambda: handshakes(one)["full"] >= count, "the handshakes to be counted")
+
+@pytest.mark.parametrize("memory", ["0", "512M"])
+def test_slow_devices_all_connect_at_their_first_attempt(daemon, door, memory):
+    """With the limit, their handshakes do not all fit into memory at once."""
+    daemon(door.option(), f"--memory.max_bytes={memory}", "--threads.net=1")
+    devices = SlowDevices(door.port, context(door.authority), delay_s=2.5)
+    connected, _ = devices.connect(800, limit_s=60)
+    assert connected == devices.attempts == 800
 
 
 @pytest.mark.also_without_net_threads
