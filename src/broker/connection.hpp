@@ -122,7 +122,7 @@ struct Connection {
   std::uint32_t session_expiry_s = 0;
   // The low bits of received_bytes when apply_memory_pressure() last measured it.
   std::uint32_t measured_bytes = 0;
-  std::uint32_t page_bytes = 0;  // The bytes that pace() has counted since the outbox was empty.
+  std::uint32_t page_bytes = 0;  // The bytes that pace() has counted in this page.
   SessionId session = SessionId::none;
   std::uint16_t max_topic_alias = 0;  // The Topic Alias Maximum announced in CONNACK.
   std::uint16_t outstanding = 0;      // The deliveries in flight on this connection.

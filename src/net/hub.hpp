@@ -178,6 +178,7 @@ class Hub {
   void mark_dirty(ClientSocket& socket);
   void flush(ClientSocket& socket);
   void lose_output(ClientSocket& socket);
+  void notify_if_sent(ClientSocket& socket);
   void all_sent(ClientSocket& socket);
 
   // Making room for new connections, in hub_eviction.cpp.

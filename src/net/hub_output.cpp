@@ -51,6 +51,7 @@ void Hub::execute(ClientSocket& socket, Output& output, const Outputs& outputs) 
     update_interest(socket);
   } else if (std::holds_alternative<NotifyWhenSent>(output.action)) {
     socket.notify = true;
+    socket.outbox.mark();
     mark_dirty(socket);
   } else if (auto* close = std::get_if<Close>(&output.action)) {
     begin_close(socket, std::move(close->cause));
@@ -160,6 +161,7 @@ void Hub::flush(ClientSocket& socket) {
     case ClientSocket::SendResult::blocked:
       if (bytes > 0 || !socket.send_waiting) socket.progress_at = Clock::now();
       socket.send_waiting = true;
+      notify_if_sent(socket);  // Later messages may keep the outbox from ever becoming empty.
       watch(socket);
       return update_interest(socket);  // The outbox may also be within its limit again.
   }
@@ -182,6 +184,12 @@ void Hub::lose_output(ClientSocket& socket) {
   all_sent(socket);
 }
 
+void Hub::notify_if_sent(ClientSocket& socket) {
+  if (!socket.notify || !socket.outbox.has_sent_mark()) return;
+  socket.notify = false;
+  add_event(SentAll{socket.id});
+}
+
 void Hub::all_sent(ClientSocket& socket) {
   if (socket.phase == ClientSocket::Phase::flushing && !socket.shut_output()) {
     socket.send_waiting = true;
@@ -190,8 +198,7 @@ void Hub::all_sent(ClientSocket& socket) {
   const bool changes =
       socket.send_waiting || socket.phase != ClientSocket::Phase::serving || !socket.interest.input;
   socket.send_waiting = false;
-  if (socket.notify) add_event(SentAll{socket.id});
-  socket.notify = false;
+  notify_if_sent(socket);
   if (!changes) return;  // This is the common case.
   if (socket.phase == ClientSocket::Phase::flushing) socket.phase = ClientSocket::Phase::lingering;
   update_interest(socket);

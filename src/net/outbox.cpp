@@ -82,10 +82,15 @@ ByteView Outbox::front() const {
   return ByteView(p.bytes).substr(p.bytes_sent, end - p.bytes_sent);
 }
 
+void Outbox::mark() {
+  if (pending_) pending_->before_mark = pending_->unsent;
+}
+
 void Outbox::sent(std::size_t size, PendingPool& pool) {
   ENSURE(pending_ && size <= pending_->unsent, "no more can be sent than there was");
   PendingOutput& p = *pending_;
   p.unsent -= size;
+  p.before_mark -= std::min(size, p.before_mark);
   if (p.unsent == 0) return clear(pool);
   while (size > 0) {
     const bool has_shared = p.shared_count < p.shared.size();

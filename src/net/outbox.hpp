@@ -31,6 +31,7 @@ struct PendingOutput {
   std::size_t shared_count = 0;   // The number of completely sent payloads in `shared`.
   std::size_t shared_sent = 0;    // The sent bytes of the payload at shared_count.
   std::size_t unsent = 0;         // The total of unsent bytes, including payloads.
+  std::size_t before_mark = 0;    // The unsent bytes that precede the last Outbox::mark().
 };
 
 // Buffers to reuse, bounded in number and size. Owned by a hub.
@@ -61,6 +62,9 @@ class Outbox {
   // Removes `size` sent bytes, and returns the buffers to the pool when nothing is left.
   void sent(std::size_t size, PendingPool& pool);
   void clear(PendingPool& pool);
+  // Remembers the current end of the output. has_sent_mark() returns whether all before it is sent.
+  void mark();
+  [[nodiscard]] bool has_sent_mark() const { return empty() || pending_->before_mark == 0; }
 
   [[nodiscard]] bool empty() const { return pending_ == nullptr || pending_->unsent == 0; }
   [[nodiscard]] std::size_t size() const { return pending_ == nullptr ? 0 : pending_->unsent; }

@@ -350,6 +350,16 @@ TEST_CASE("whoever asks is told when everything is with the kernel") {
   REQUIRE(loop.run_until([&] { return peer->read() && loop.count<SentAll>() == 2; }));
 }
 
+TEST_CASE("later output does not delay the response to NotifyWhenSent") {
+  Loopback loop;
+  auto peer = loop.connect();
+  const ConnectionId id = loop.last<Opened>().connection;
+  loop.deliver(id, QoS::at_least_once, "t", "first");
+  loop.put_out(id, NotifyWhenSent{});
+  loop.deliver(id, QoS::at_least_once, "t", std::string(20'000'000, 'x'));
+  CHECK(loop.run_until([&] { return loop.count<SentAll>() == 1; }));
+}
+
 TEST_CASE("a client that hangs up before its CONNECT is read is known to have done so") {
   Loopback loop;
   auto peer = loop.connect();
