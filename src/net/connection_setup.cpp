@@ -171,8 +171,9 @@ void ConnectionSetup::begin_turn() {
       refuse_handshake(*callbacks_.find(*start->evicted),
                        "its address has the most unfinished handshakes, and others are waiting");
     ClientSocket& socket = *callbacks_.find(start->begins);
-    newcomer_of(socket).handshake = Newcomer::Handshake::admitted;
-    newcomer_of(socket).began_at = SetupClock::now();
+    Newcomer& client = newcomer_of(socket);
+    client.handshake = Newcomer::Handshake::admitted;
+    client.began_at += SetupClock::now() - client.queued_at;
     callbacks_.update_interest(socket);
   }
   if (handshakes_.has_waiting()) callbacks_.schedule_turn();
@@ -190,6 +191,7 @@ bool ConnectionSetup::advance_handshake(ClientSocket& socket, bool has_ended) {
   }
   if (client.handshake == Handshake::unseen) {
     client.handshake = Handshake::queued;
+    client.queued_at = SetupClock::now();
     handshakes_.add(socket.id, client_network(client.origin->address));
     callbacks_.schedule_turn();
     callbacks_.update_interest(socket);

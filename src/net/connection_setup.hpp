@@ -86,7 +86,8 @@ class ConnectionSetup {
  private:
   struct Newcomer {
     std::unique_ptr<Origin> origin;
-    TimePoint began_at;  // The time of the accept, or the end of the wait in the HandshakeQueue.
+    TimePoint began_at;  // The time of the accept, plus the wait in the HandshakeQueue.
+    TimePoint queued_at;
     ProxyUse proxy = ProxyUse::none;
     std::shared_ptr<const ListenerWebSocket> websocket;
     std::string bytes;  // The PROXY header or upgrade request received so far.
