@@ -72,7 +72,8 @@ void SplitClients::connect(Member& client) {
 void SplitClients::take(Member& client, const mqtt::Packet& packet) {
   if (const auto* connack = std::get_if<mqtt::Connack>(&packet)) {
     client.is_accepted = true;
-    if (client.kind == Kind::writer || (connack->session_present && client.has_subscribed)) return;
+    client.has_subscribed = client.has_subscribed && connack->session_present;
+    if (client.kind == Kind::writer || client.has_subscribed) return;
     client.link->up.emplace_back(mqtt::Subscribe{1, {}, {entry(kSplitFilter, 2)}});
   } else if (std::holds_alternative<mqtt::SubscriptionAck>(packet)) {
     client.has_subscribed = true;
@@ -153,7 +154,7 @@ bool SplitClients::are_served_by(const State& state) const {
     if (client.kind == Kind::writer) return client.unfinished.empty();
     const Session* const session = state.find_session(client.id);
     if (session == nullptr) return phase_ != Phase::finishing;
-    return client.is_accepted && session->filters.contains(kSplitFilter) &&
+    return client.is_accepted && client.has_subscribed && session->filters.contains(kSplitFilter) &&
            session->outgoing.size() == 0;
   });
 }
