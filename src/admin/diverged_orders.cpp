@@ -41,8 +41,12 @@ class TailReplay {
         note_(read_note(path_)) {}
 
   Result<void> run(const DeliverFunction& deliver, Json& totals) {
-    const Result<SetAsideState> state = read_set_aside_state(path_);
-    if (!state) return tl::unexpected(state.error());
+    Result<SetAsideState> state = read_set_aside_state(path_);
+    if (!state) {
+      add_counts(totals, Json{{"reasons", {{"the saved sessions and settings are damaged", 1}}}});
+      note_.needs_review = true;
+      state = SetAsideState{};
+    }
     for (const std::string& line : changes_in(*state, data_).lines) {
       add_counts(totals, Json{{"differences", Json::array({excerpt(line)})}});
       note_.needs_review = true;
@@ -83,7 +87,7 @@ class TailReplay {
       Result<ReplayedMessage> one = reader_.next();
       if (!one) return tl::unexpected(one.error());
       const auto covers = [&](const std::string& filter) {
-        return filter.empty() || matches(filter, one->message.topic);
+        return filter.empty() || (!one->may_be_will && matches(filter, one->message.topic));
       };
       const auto has_passed = [&](const auto& pass) {
         return pass.second >= reader_.offset() && covers(pass.first);

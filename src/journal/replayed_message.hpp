@@ -30,7 +30,7 @@ struct ReplayedMessage {
   Message message;
   bool is_retained = false;    // Whether it was the last value of its topic.
   bool needs_routing = false;  // Its receivers are unknown, so it goes to the current subscribers.
-  bool may_be_will = false;    // It is retained, and the record that would tell is gone.
+  bool may_be_will = false;    // It is retained and its log record is gone, so it may be a will.
   std::vector<Receiver> receivers{};
 };
 

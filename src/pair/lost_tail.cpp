@@ -64,7 +64,7 @@ bool may_be_acknowledged(const Config& config, const LostTail& tail, const LastP
          tail.term_seen >= failover::next_term(tail.end.term, 0, true);
 }
 
-// Returns the highest id that is known to be at most that of the first message in the tail.
+// Returns a lower bound for the message ids in the tail.
 MessageId first_id_after_fork(const LostTail& tail, const LastPairing& pairing) {
   Term term;
   for (const TermBegin& begin : tail.state.terms())

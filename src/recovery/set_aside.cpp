@@ -220,7 +220,7 @@ ReplayedMessage replayed_of(const Message& message, std::span<const Owed> owed, 
   return replayed;
 }
 
-// The session of a bridge is left out, because it is useless without the bridge.
+// The session of a bridge or a sink is left out, because that may have been removed since.
 Result<void> write_state(const std::string& path, const State& state, const std::vector<Owed>& owed,
                          bool with_config) {
   std::string bytes;
@@ -229,7 +229,7 @@ Result<void> write_state(const std::string& path, const State& state, const std:
   for (const Owed& one : owed) {
     if (one.session == nullptr || !written.insert(one.session->id).second) continue;
     const Session& session = *one.session;
-    if (state.bridge_of(session) != nullptr) continue;
+    if (state.bridge_of(session) != nullptr || state.sinks().contains(session.id)) continue;
     write_mutation(writer, SessionOpened{session.id, session.client_id, session.user_name,
                                          session.expiry_s, session.opened_at, true});
     for (const std::string& filter : session.filters) {

@@ -39,7 +39,7 @@ struct SetAsideNote {
   std::uint64_t messages = 0;  // The messages of clients, without wills.
   Instant first_at = Instant::never();
   Instant last_at{};
-  bool needs_review = false;  // Whether it has settings or Sparkplug data, which no replay brings.
+  bool needs_review = false;  // Whether it has changes that no replay brings, such as settings.
   // How far each topic filter has been replayed, as an offset in NAME.replay. "" is for all topics.
   std::map<std::string, std::uint64_t> progress{};
 };

@@ -1,7 +1,8 @@
 // Delivers the messages of diverged data on the primary. A message keeps its time, its identity and
 // its path between sites, so that sinks and other sites recognise a repetition. It becomes retained
-// only if its topic has no value here. A missing session is restored with its subscriptions. Like
-// an import, a replay may exceed the limits on queues and sessions. Core thread.
+// only if its topic has no value here. A receiver's missing session is restored with its
+// subscriptions. Like an import, a replay may exceed the limits on queues and sessions. Core
+// thread.
 #pragma once
 
 #include "base/result.hpp"
