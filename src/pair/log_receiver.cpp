@@ -261,6 +261,7 @@ Result<void> LogReceiver::export_tail(Lsn fork, Term term_seen) {
       set_tail_aside(config_.data_dir, config_, {fork, end, term_seen, *data_.state, *data_.store});
   if (!path)
     return failure("the records that {} lacks cannot be exported: {}", peer_, path.error().text);
+  exported_ = std::filesystem::path(*path).filename();
   log_->error(
       "replication: records {} to {} of term {} are not in the log of {}: they are exported and "
       "truncated",
@@ -269,13 +270,20 @@ Result<void> LogReceiver::export_tail(Lsn fork, Term term_seen) {
   return {};
 }
 
+// A node that was promoted during the export keeps the records, and a replay would repeat them.
+void LogReceiver::forget_export() {
+  if (exported_.empty() || !failover::traits_of(controller_.machine().role()).leads) return;
+  if (const auto deleted = delete_diverged(config_.data_dir + "/diverged", exported_); !deleted)
+    log_->warn("replication: {}", deleted.error().text);
+}
+
 // Data that only this node has must be saved before they are discarded. Only the saving is
 // repeated, because a restart would hide the problem and cost the primary another full sync.
 // `save` runs on its own thread. Nothing changes the State or the log until stop() has awaited it.
 void LogReceiver::save_then(const std::function<Result<void>()>& save,
                             const std::function<void()>& discard) {
   const auto on_saved = [this, save, discard](const Result<void>& saved) {
-    if (!is_paused()) return;
+    if (!is_paused()) return forget_export();
     if (saved) return discard();
     if (std::exchange(sync_error_, saved.error().text) != saved.error().text)
       log_->error("replication: {}. This node keeps its data, and tries again every {} s",

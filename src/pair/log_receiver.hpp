@@ -94,6 +94,7 @@ class LogReceiver {
   void drain();
   void execute(StandbyAction&& demand);
   Result<void> export_tail(Lsn fork, Term term_seen);
+  void forget_export();
   void save_then(const std::function<Result<void>()>& save, const std::function<void()>& discard);
   [[nodiscard]] std::function<Result<void>()> store_saver() const;
   Result<void> save_damaged_tail(const NodeState& state);
@@ -122,6 +123,7 @@ class LogReceiver {
   Standby standby_;
   PeerConnector::Link link_;
   std::string peer_;
+  std::string exported_;  // The name of the last export_tail(). Written by the thread `saver_`.
   ClientMirror clients_;
   std::string last_close_reason_;  // The reason why the last link was closed.
   std::string sync_error_;

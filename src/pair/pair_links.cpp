@@ -164,7 +164,9 @@ std::string PairLinks::obstacle() const {
   if (node_.file.state().is_duplicate && connector_->problem().empty())
     return "another machine has its place. If this machine is a clone, switch it off; otherwise "
            "switch off the clone";
-  if (receiver_->is_paused()) return receiver_->sync_error();
+  if (receiver_->is_paused())
+    return receiver_->sync_error().empty() ? "it is saving the data that the primary lacks"
+                                           : receiver_->sync_error();
   if (!receiver_->standby().wants_primary()) return failover::kDiskBlocker.text;
   return !has_link() && node_.disk.is_late() ? "its disk does not respond" : "";
 }
