@@ -4,6 +4,7 @@
 #include "base/platform.hpp"
 #include "config/admin_address.hpp"
 #include "config/config.hpp"
+#include "config/host_port.hpp"
 #include "config/nodes/pair_nodes.hpp"
 #include "config/options/environment.hpp"
 #include "config/settings_file.hpp"
@@ -50,7 +51,9 @@ void apply_own_node(LoadedConfig& loaded, const StoredNodeId& stored_id) {
     loaded.findings.push_back(
         {Finding::Severity::error,
          applied.error().text + (interfaces ? "" : "; " + interfaces.error().text)});
-  if (!config.failover.heartbeat_listen.empty() && config.failover.heartbeat_peer.empty())
+  const auto heartbeat = parse_host_port(config.failover.heartbeat_listen);
+  const auto link = parse_host_port(config.replication.listen);
+  if (heartbeat && link && heartbeat->port == link->port && config.failover.heartbeat_peer.empty())
     config.failover.heartbeat_peer = config.replication.peer;
 }
 

@@ -173,7 +173,8 @@ constexpr ConfigOption kPairOptions[] = {
     {"heartbeat.peer", [](Config& c) -> ConfigField { return &c.failover.heartbeat_peer; }, any(),
      kAfterRestart,
      "The other node's UDP address for the second path: the value of its heartbeat.listen. With "
-     "replication.nodes, the default is the other node's entry in that list."},
+     "replication.nodes, the default is the other node's entry in that list, if heartbeat.listen "
+     "has the port of replication."},
     {"witness.address", [](Config& c) -> ConfigField { return &c.witness.address; }, any(),
      kAfterRestart,
      "The built-in witness of this pair, which makes failover safe in any network partition, as "
