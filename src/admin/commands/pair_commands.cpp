@@ -279,7 +279,8 @@ constexpr Command kPairCommands[] = {
     {.name = "keepalived-run",
      .group = Group::internal,
      .description = "Used by the image tandemq-keepalived to write /etc/keepalived/keepalived.conf "
-                    "from the broker's settings, and to run keepalived until it is stuck.",
+                    "from the broker's settings, and to run keepalived. It exits when the broker "
+                    "asks for a restart.",
      .effect = Effect::changes,
      .place = Place::offline,
      .arguments = {kVrrpInterface, kVrrpLocalIp, kVrrpPeerIp,

@@ -346,7 +346,9 @@ int run_pair_create(const AdminClient& client, const Request& request) {
   const std::string node = replaces ? config.node_id : text_of(request.arguments, "node");
   const int created = PairCreator(client, *route, node, std::move(config)).run();
   if (created != kExitOk || !route->adds_witness) return created;
-  print_line("The witness is next. If this is interrupted, run 'tandemqctl pair add-witness'.");
+  print_line(
+      "The witness is next. Until it is added, a cut between the nodes can leave two primaries. If "
+      "this is interrupted, run 'tandemqctl pair add-witness'.");
   return run_add_witness(client, request);
 }
 
