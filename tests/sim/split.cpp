@@ -97,7 +97,9 @@ class Split {
 
   void split() {
     stage_.leads_within(kA, 5s);
-    stage_.in_sync_within(5s);
+    stage_.within(5s, "the standby may take over", [this] {
+      return node(kB).controller().machine().role() == failover::Role::insync;
+    });
     stage_.within(5s, "the readers subscribe",
                   [this] { return clients_.have_early_readers_subscribed(); });
     clients_.enter(ClientPhase::paired);
