@@ -18,6 +18,7 @@ class SlowDevices:
         self.port, self.context, self.delay_s = port, context, delay_s
         self.attempts = 0
         self.connections = []
+        self.processor = asyncio.Lock()
         _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
@@ -48,21 +49,36 @@ class SlowDevices:
         incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
         tls = self.context.wrap_bio(incoming, outgoing, server_hostname="localhost")
 
-        async def complete(operation):
+        async def exchange():
+            writer.write(outgoing.read())
+            if not (data := await reader.read(65_536)):
+                raise ConnectionResetError
+            incoming.write(data)
+
+        async def shake_hands():
+            """Returns when the server's part arrived. The devices share one processor, and take
+            turns with it so that the wait counts towards their delay."""
             while True:
+                arrived_at = time.monotonic()
+                async with self.processor:
+                    await asyncio.sleep(0)
+                    with contextlib.suppress(ssl.SSLWantReadError):
+                        tls.do_handshake()
+                        return arrived_at
+                await exchange()
+
+        async def read_connack():
+            while True:
+                await exchange()
                 with contextlib.suppress(ssl.SSLWantReadError):
-                    return operation()
-                writer.write(outgoing.read())
-                if not (data := await reader.read(65_536)):
-                    raise ConnectionResetError
-                incoming.write(data)
+                    return tls.read(4)
 
         with contextlib.ExitStack() as on_failure:
             on_failure.callback(writer.close)
-            await complete(tls.do_handshake)
-            await asyncio.sleep(self.delay_s)  # With TLS 1.3, the client's Finished is still unsent.
+            # With TLS 1.3, the client's Finished is still unsent.
+            await asyncio.sleep(await shake_hands() + self.delay_s - time.monotonic())
             tls.write(wire.connect(name, wire.V311))
-            connack = await complete(lambda: tls.read(4))
+            connack = await read_connack()
             assert connack == b"\x20\x02\x00\x00", connack
             on_failure.pop_all()
         self.connections.append(writer)
