@@ -7,6 +7,7 @@ namespace tandemq::failover {
 namespace {
 
 constexpr Milliseconds kRenewInterval = 250ms;
+constexpr Milliseconds kPairedReadInterval = 500ms;  // While the standby responds.
 constexpr Milliseconds kWatchInterval = 1s;
 constexpr Milliseconds kUrgentWatchInterval = 100ms;
 constexpr Milliseconds kUnknownRetryDelay = 100ms;
@@ -152,7 +153,8 @@ std::optional<WitnessProtocol::Request> WitnessProtocol::due(Instant now) {
   if (verdict_ == Verdict::pending) return swap(now);
   if (goal_ == Goal::claim || goal_ == Goal::release) return std::nullopt;
   const bool watches = goal_ == Goal::watch;
-  const Milliseconds interval = !watches  ? kRenewInterval
+  const bool is_calm = writes_often_ && !urgent_ && held_.insync.size() > 1;
+  const Milliseconds interval = !watches  ? (is_calm ? kPairedReadInterval : kRenewInterval)
                                 : urgent_ ? kUrgentWatchInterval
                                           : kWatchInterval;
   if (now - last_request_.sent_at < interval) return std::nullopt;
