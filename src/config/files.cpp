@@ -53,8 +53,16 @@ void apply_own_node(LoadedConfig& loaded, const StoredNodeId& stored_id) {
          applied.error().text + (interfaces ? "" : "; " + interfaces.error().text)});
   const auto heartbeat = parse_host_port(config.failover.heartbeat_listen);
   const auto link = parse_host_port(config.replication.listen);
-  if (heartbeat && link && heartbeat->port == link->port && config.failover.heartbeat_peer.empty())
+  if (!heartbeat || !link || !config.failover.heartbeat_peer.empty()) return;
+  if (heartbeat->port == link->port) {
     config.failover.heartbeat_peer = config.replication.peer;
+    return;
+  }
+  loaded.findings.push_back(
+      {Finding::Severity::error,
+       fmt::format("heartbeat.listen is set and heartbeat.peer is not: set both, or give "
+                   "heartbeat.listen the port of replication, {}",
+                   link->port)});
 }
 
 LoadedConfig load_config(const std::string& path, const SettingList& command_line,

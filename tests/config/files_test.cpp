@@ -2,6 +2,7 @@
 
 #include "tests/base/platform_scope.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -83,6 +84,19 @@ TEST_CASE("a configuration file that is not there is an error, no file at all is
   const Directory directory;
   CHECK(any_error(load_config(directory.file("missing"), {}).findings));
   CHECK(load_config("", {}).findings.empty());
+}
+
+TEST_CASE("replication.nodes gives heartbeat.peer only if heartbeats use the same port") {
+  const auto load = [](const std::string& listen) {
+    return load_config("", parse_command_line({"--replication.nodes=127.0.0.1:7400 192.0.2.1:7400",
+                                               "--replication.secret_file=/dev/null",
+                                               "--heartbeat.listen=" + listen},
+                                              {}));
+  };
+  CHECK(load("0.0.0.0:7400").config.failover.heartbeat_peer == "192.0.2.1:7400");
+  CHECK(std::ranges::any_of(load("0.0.0.0:7500").findings, [](const Finding& finding) {
+    return finding.text.find("heartbeat.peer is not") != std::string::npos;
+  }));
 }
 
 TEST_CASE("a configuration file includes others, and the last one that sets a key wins") {
