@@ -189,8 +189,9 @@ std::size_t send_page(Step& step, Connection& connection) {
     const Delivery next = outgoing[connection.resent];
     if (next.on_disk() && !next.expired_at(step.now)) break;
     page.add(next);
+    const std::size_t size = next.size();  // `next` is invalid once the queue has changed.
     send_next(step, connection);
-    if (paces) pace(step, connection, next.size());
+    if (paces) pace(step, connection, size);
   }
   const bool has_more = can_send_next(step, connection, outgoing);
   fetch_ahead(step, connection, has_more);
