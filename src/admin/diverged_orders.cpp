@@ -47,7 +47,8 @@ class TailReplay {
       note_.needs_review = true;
       state = SetAsideState{};
     }
-    for (const std::string& line : changes_in(*state, data_).lines) {
+    const LostChanges lost = changes_in(*state, data_);
+    for (const std::string& line : lost.lines) {
       add_counts(totals, Json{{"differences", Json::array({excerpt(line)})}});
       note_.needs_review = true;
     }
