@@ -88,7 +88,7 @@ class TailReplay {
       Result<ReplayedMessage> one = reader_.next();
       if (!one) return tl::unexpected(one.error());
       const auto covers = [&](const std::string& filter) {
-        return filter.empty() || (!one->may_be_will && matches(filter, one->message.topic));
+        return filter.empty() || matches(filter, one->message.topic);
       };
       const auto has_passed = [&](const auto& pass) {
         return pass.second >= reader_.offset() && covers(pass.first);

@@ -9,8 +9,13 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace tandemq {
+
+// Precedes the client id in the publisher of a will. No client id can begin so. A flag would not
+// do: a peer of version 1.0.0 would drop it, and the digests of the two nodes would then differ.
+inline constexpr std::string_view kWillOf = "$bridge/ will of ";
 
 struct Message {
   MessageId id = MessageId::none;
@@ -24,10 +29,15 @@ struct Message {
   std::string topic;
   std::string payload;
   std::string forwarded;  // mqtt::forwarded_properties() of the PUBLISH or the will.
-  std::string publisher;  // The client id; kept only for retained messages and wills.
+  // The client id, kept only for retained messages and wills. Read it with client_id().
+  std::string publisher;
   // The sites that the message has visited (mqtt/via.hpp). Null if it was published here.
   std::shared_ptr<const std::string> via;
 
+  [[nodiscard]] bool is_will() const { return publisher.starts_with(kWillOf); }
+  [[nodiscard]] std::string_view client_id() const {
+    return std::string_view(publisher).substr(is_will() ? kWillOf.size() : 0);
+  }
   [[nodiscard]] bool expired_at(Instant now) const { return expires_at <= now; }
   // Returns the number of bytes that count towards limits.
   [[nodiscard]] std::size_t size() const {

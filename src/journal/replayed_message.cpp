@@ -16,7 +16,6 @@ void write_replayed(Writer& writer, const ReplayedMessage& replayed) {
   write_message(writer, replayed.message);
   writer.u8(replayed.is_retained ? 1 : 0);
   writer.u8(replayed.needs_routing ? 1 : 0);
-  writer.u8(replayed.may_be_will ? 1 : 0);
   writer.varint(replayed.receivers.size());
   for (const ReplayedMessage::Receiver& receiver : replayed.receivers) {
     writer.varint_bytes(receiver.client_id);
@@ -33,7 +32,6 @@ ReplayedMessage read_replayed(Reader& reader) {
   ReplayedMessage replayed{read_message(reader)};
   replayed.is_retained = reader.u8() != 0;
   replayed.needs_routing = reader.u8() != 0;
-  replayed.may_be_will = reader.u8() != 0;
   for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
     ReplayedMessage::Receiver& receiver = replayed.receivers.emplace_back();
     receiver.client_id = reader.varint_bytes();

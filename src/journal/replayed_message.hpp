@@ -1,7 +1,7 @@
 // ReplayedMessage: a message from diverged data, with the deliveries that it still owed. The node
 // that has set it aside stores these bytes, and sends them to the primary. Pure; any thread.
 //
-//   the message (journal/message.hpp) | u8 is_retained | u8 needs_routing | u8 may_be_will
+//   the message (journal/message.hpp) | u8 is_retained | u8 needs_routing
 //   | varint count | count times: text client id | u8 qos | u8 retain
 //     | varint count | subscription identifiers | varint count | mutations
 //
@@ -30,7 +30,6 @@ struct ReplayedMessage {
   Message message;
   bool is_retained = false;    // Whether it was the last value of its topic.
   bool needs_routing = false;  // Its receivers are unknown, so it goes to the current subscribers.
-  bool may_be_will = false;    // It is retained and its log record is gone, so it may be a will.
   std::vector<Receiver> receivers{};
 };
 

@@ -53,28 +53,23 @@ bool is_sparkplug_data(const Message& message) {
   return parse_sparkplug(message.topic).type != SparkplugTopic::Type::none;
 }
 
+// The reserved topics have the positions of sinks and the Sparkplug certificates.
+bool is_from_client(const Message& message) {
+  return !message.is_will() && !is_reserved(message.topic);
+}
+
 // A summary of the records of a tail. A damaged tail is read as far as possible.
 struct TailSurvey {
   SetAsideNote note;
   bool acknowledges = false;
   bool configures = false;
-  MessageId first{UINT64_MAX};  // The first message.
-  std::set<MessageId> wills;
+  MessageId first{UINT64_MAX};                // The first message.
   std::map<std::string, MessageId> retained;  // The last value of each topic; none if deleted.
   std::set<std::string> rebirths;             // The NCMD topics of the edge nodes that published.
 
   void cover(Instant at) {
     note.first_at = std::min(note.first_at, at);
     note.last_at = std::max(note.last_at, at);
-  }
-  // The reserved topics have the positions of sinks and the Sparkplug certificates.
-  [[nodiscard]] bool is_from_client(const Message& message) const {
-    // Where the records are gone, a will is known by its publisher, unless it is retained.
-    const bool is_of_client = !message.publisher.empty() && first_id(message) == message.id &&
-                              message.publisher != kOperatorPublisher;
-    const bool is_will =
-        message.id >= first ? wills.contains(message.id) : is_of_client && !message.retain;
-    return !is_will && !is_reserved(message.topic);
   }
   void count(const Message& message) {
     // Most Sparkplug data have QoS 0, and leave only the certificate of a birth in the log.
@@ -100,8 +95,7 @@ void survey_record(TailSurvey& survey, const OpenedRecord& record) {
     survey.acknowledges = true;
     survey.cover(record.at);
   }
-  for (std::size_t index = 0; index < record.mutations.size(); ++index) {
-    const Mutation& mutation = record.mutations[index];
+  for (const Mutation& mutation : record.mutations) {
     if (std::holds_alternative<ConfigPut>(mutation))
       survey.configures = survey.note.needs_review = true;
     // This may be an expiry, but also a deletion that was acknowledged, and that no replay repeats.
@@ -114,7 +108,6 @@ void survey_record(TailSurvey& survey, const OpenedRecord& record) {
     if (stored == nullptr) continue;
     const Message& message = *stored->message;
     survey.first = std::min(survey.first, message.id);
-    if (stores_will(record, index)) survey.wills.insert(message.id);
     if (message.retain && !message.payload.empty()) survey.retained[message.topic] = message.id;
     survey.count(message);
   }
@@ -129,8 +122,7 @@ class ReplayWriter {
 
   // Leaves out the messages that are never replayed.
   void add(const ReplayedMessage& replayed) {
-    if (survey_.is_from_client(replayed.message) && !is_sparkplug_data(replayed.message))
-      put(replayed);
+    if (is_from_client(replayed.message) && !is_sparkplug_data(replayed.message)) put(replayed);
   }
   // Adds the deletions of retained values, and the requests for a rebirth.
   Result<void> finish() {
@@ -204,9 +196,8 @@ std::map<MessageId, MessageRef> load_owed(const SetAsideFacts& facts, std::span<
   return bodies;
 }
 
-ReplayedMessage replayed_of(const Message& message, std::span<const Owed> owed, MessageId logged) {
+ReplayedMessage replayed_of(const Message& message, std::span<const Owed> owed) {
   ReplayedMessage replayed{message};
-  replayed.may_be_will = message.retain && message.id < logged;
   for (const Owed& one : owed) {
     if (one.session == nullptr) {
       replayed.is_retained = true;
@@ -253,7 +244,7 @@ Result<void> write_owed(const std::string& path, const SetAsideFacts& facts, Tai
   for (std::span<const Owed> rest = all; !rest.empty();) {
     for (const auto& [id, body] : load_owed(facts, rest)) {
       const auto end = std::ranges::upper_bound(rest, id, {}, &Owed::id);
-      if (body) writer.add(replayed_of(*body, {rest.begin(), end}, survey.first));
+      if (body) writer.add(replayed_of(*body, {rest.begin(), end}));
       if (body && id < survey.first) survey.count(*body);
       if (!body) survey.note.needs_review = true;
       rest = {end, rest.end()};
@@ -268,9 +259,14 @@ Result<void> write_unaddressed(const std::string& path) {
   if (!survey.acknowledges) return failure("{} has no readable messages to replay.", path);
   ReplayWriter writer(path, survey);
   for_each_record(path, [&](const OpenedRecord& record) {
+    // Version 1.0.0 did not mark its wills. A retained one follows the WillCleared of its client.
+    const WillCleared* cleared = nullptr;
     for (const Mutation& mutation : record.mutations) {
+      if (std::holds_alternative<Discarded>(mutation)) continue;  // It makes room for the will.
+      const WillCleared* const before = std::exchange(cleared, std::get_if<WillCleared>(&mutation));
       const auto* const stored = std::get_if<MessageStored>(&mutation);
       if (stored == nullptr) continue;
+      if (before != nullptr && before->client_id == stored->message->publisher) continue;
       const auto last = survey.retained.find(stored->message->topic);
       const bool is_retained = last != survey.retained.end() && last->second == stored->message->id;
       writer.add({*stored->message, is_retained, true});

@@ -37,9 +37,8 @@ std::string make_split_directory() {
 
 class Split {
  public:
-  // A retained will is known as a will only by its record, so a run that trims the log has none.
-  Split(PairStage& stage, SplitCoverage& coverage, bool trims)
-      : stage_(stage), coverage_(coverage), clients_(stage, !trims) {
+  Split(PairStage& stage, SplitCoverage& coverage)
+      : stage_(stage), coverage_(coverage), clients_(stage) {
     for (const NodeIndex index : {kA, kB}) require(make_private_directory(data_dir(index)));
     world().ends = [this](NodeIndex index) { clients_.on_node_ended(index); };
     world().started = [this](NodeIndex index) {
@@ -267,7 +266,7 @@ std::vector<std::string> run_split(std::uint64_t seed, SplitCoverage& coverage,
   const bool trims = seed / 2 % 2 == 1;
   PairScenario scenario;
   scenario.is_new = true;
-  scenario.script = [&](PairStage& stage) { Split(stage, coverage, trims).play(); };
+  scenario.script = [&](PairStage& stage) { Split(stage, coverage).play(); };
   scenario.arrange = [trims](PairPlan& pair) {
     Config& config = pair.plan.config;
     pair.plan.roles.clear();

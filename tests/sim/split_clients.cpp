@@ -16,9 +16,8 @@ constexpr std::string_view kSplitFilter = "data/#";
 
 }  // namespace
 
-SplitClients::SplitClients(PairStage& stage, bool retains_wills)
+SplitClients::SplitClients(PairStage& stage)
     : stage_(stage),
-      retains_wills_(retains_wills),
       clients_{{{"writer-a", Kind::writer, kA},
                 {"writer-b", Kind::writer, kB},
                 {"early-1", Kind::early_reader, kA},
@@ -64,7 +63,7 @@ void SplitClients::connect(Member& client) {
   if (client.kind == Kind::writer) {
     packet = with_will(std::move(packet), will(kWillTopic, "dead"));
     packet.will->qos = mqtt::QoS::at_least_once;
-    packet.will->retain = retains_wills_ && stage_.once_in(2);
+    packet.will->retain = stage_.once_in(2);
   }
   client.link->up.emplace_back(std::move(packet));
 }

@@ -35,7 +35,7 @@ class SplitClients {
     std::set<std::string> owed{};  // The subscribers that have not received it.
   };
 
-  SplitClients(PairStage& stage, bool retains_wills);
+  explicit SplitClients(PairStage& stage);
 
   void enter(Phase phase) { phase_ = phase; }
   void act();  // Call it after each event.
@@ -72,7 +72,6 @@ class SplitClients {
   static void disconnect(Member& client);
 
   PairStage& stage_;
-  const bool retains_wills_;
   Phase phase_ = Phase::subscribing;
   Instant next_at_;
   std::array<Member, 6> clients_;

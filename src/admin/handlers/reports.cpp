@@ -221,7 +221,7 @@ Json retained_json(const Message& message) {
             {"qos", number_of(message.qos)},
             {"published_at", message.published_at.ms}};
   put_time(json, "expires_at", message.expires_at);
-  json["publisher"] = message.publisher;
+  json["publisher"] = message.client_id();
   json["payload_bytes"] = message.payload.size();
   return json;
 }

@@ -191,7 +191,7 @@ Json sample_json(const Message& message, std::size_t payload_bytes) {
   row["qos"] = static_cast<int>(message.qos);
   row["retain"] = message.retain;
   row["payload_bytes"] = payload_bytes;
-  if (!message.publisher.empty()) row["publisher"] = message.publisher;
+  if (!message.publisher.empty()) row["publisher"] = message.client_id();
   put_time(row, "expires_at", message.expires_at);
   if (message.forwarded.size() <= TopicTap::kPayloadBytesMax)
     put_properties(row, message.forwarded);

@@ -24,7 +24,7 @@ void seed_bridge(Step& step, std::string_view client_id, const std::string& filt
       continue;
     }
     const MessageRef message = step.state.find_retained(topic);
-    if (message->publisher == client_id || !seeding.queued->insert(message->id).second) continue;
+    if (message->client_id() == client_id || !seeding.queued->insert(message->id).second) continue;
     Queued queued;
     queued.session = session->id;
     queued.sequence = session->outgoing.next_sequence();

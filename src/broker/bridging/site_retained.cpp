@@ -43,7 +43,7 @@ bool is_outdated(const Step& step, const Message& message, SessionId publisher) 
   if (!held || stamp_of(sites, message) >= clamped_stamp_of(sites, *held)) return false;
   // A site that never gets our message cannot correct its time, so its clock must not matter.
   const Session& bridge = *step.state.session(publisher);
-  const bool came_from_there = held->publisher == bridge.client_id;
+  const bool came_from_there = held->client_id() == bridge.client_id;
   if (came_from_there && stamp_of(sites, message).second == stamp_of(sites, *held).second)
     return false;
   return std::ranges::any_of(

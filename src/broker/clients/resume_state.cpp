@@ -32,7 +32,7 @@ void remove_overlong_filters(Step& step, const Session& session) {
 
 void remove_reserved(Step& step, const Message& retained) {
   note_invalid_data(step, retained.topic, "a retained message with this reserved topic");
-  step.note_drop(DropReason::reserved_topic, 1, retained.publisher, retained.topic);
+  step.note_drop(DropReason::reserved_topic, 1, retained.client_id(), retained.topic);
   step.apply(RetainedCleared{retained.topic});
 }
 

@@ -145,11 +145,10 @@ void publish_will(Step& step, std::string_view client_id) {
   publication.message->awaits_commit = will.message->qos == mqtt::QoS::exactly_once;
   if (will.message_expiry_s)
     publication.message->expires_at = step.now + Seconds(*will.message_expiry_s);
-  publication.message->publisher = will.client_id;  // See stores_will().
+  publication.message->publisher = std::string(kWillOf) + will.client_id;
   keep_to_limits(step, will.client_id, *publication.message);
   if (const Session* session = step.state.find_session(will.client_id))
     publication.publisher = session->id;
-  publication.is_will = true;
   route(step, publication);
 }
 

@@ -19,16 +19,10 @@ namespace tandemq {
 namespace {
 
 // Returns why the message is not replayed at all, or null.
-const char* replay_obstacle(const Step& step, const ReplayedMessage& replayed) {
-  const Message& message = replayed.message;
+const char* replay_obstacle(const Step& step, const Message& message) {
   if (!is_valid_name(message.topic, {UINT16_MAX, UINT16_MAX}) || is_reserved(message.topic))
     return "invalid topic";
   if (message.expired_at(step.now)) return "expired";
-  const auto will = step.state.wills().find(message.publisher);
-  if (replayed.may_be_will && will != step.state.wills().end() &&
-      will->second.will.message->topic == message.topic &&
-      will->second.will.message->payload == message.payload)
-    return "the will of a connected client";
   const MessageRef own = step.state.body(message.id);
   const bool is_same = own && own->published_at == message.published_at &&
                        own->topic == message.topic && own->payload == message.payload;
@@ -130,7 +124,7 @@ bool publish_replayed(Step& step, const ReplayedMessage& replayed, ReplayTotals&
 void replay_message(Step& step, const ReplayedMessage& replayed, ReplayTotals& totals) {
   for (const ReplayedMessage::Receiver& receiver : replayed.receivers)
     restore_session(step, receiver, totals);
-  if (const char* const obstacle = replay_obstacle(step, replayed)) {
+  if (const char* const obstacle = replay_obstacle(step, replayed.message)) {
     ++totals.reasons[obstacle];
     ++totals.skipped;
   } else if (parse_sparkplug(replayed.message.topic).type == SparkplugTopic::Type::ncmd) {

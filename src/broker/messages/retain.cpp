@@ -18,7 +18,7 @@ constexpr std::size_t kProbedTopics = 4;  // Enough to see that most filters mat
 bool is_wanted(const Step& step, const Connection& connection, const Subscription& subscription,
                const Message& message) {
   if (message.expired_at(step.now)) return false;
-  if (subscription.options.no_local && message.publisher == connection.client_id) return false;
+  if (subscription.options.no_local && message.client_id() == connection.client_id) return false;
   return step.context.policy.access->may_receive(connection.identity(), message.topic);
 }
 

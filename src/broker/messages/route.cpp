@@ -303,7 +303,7 @@ void meter_message(Step& step, const Publication& publication, std::size_t recei
   for (TopicTap* const tap : meter.taps()) {
     if (!tap->wants(message.topic)) continue;
     const Connection* const sender = publication.sender;
-    tap->put(message, message.payload.size(), sender ? sender->client_id : message.publisher, 1,
+    tap->put(message, message.payload.size(), sender ? sender->client_id : message.client_id(), 1,
              step.now);
   }
 }
@@ -335,8 +335,8 @@ Routed route(Step& step, Publication& publication) {
         excluded.empty() && !is_sparkplug_event(taken.topic) &&
             (taken.qos != mqtt::QoS::at_most_once || is_only_forwarded(step.context, taken)));
   const bool retains = taken.retain && !is_outdated(step, taken, publication.publisher);
-  // Before mark_full(), which may drop messages to make room.
-  if (step.context.backpressure.disk_low && !publication.is_will && needs_log(step, taken, retains))
+  // Before mark_full(), which may drop messages to make room. A will was accepted earlier.
+  if (step.context.backpressure.disk_low && !taken.is_will() && needs_log(step, taken, retains))
     return Routed::disk_full;
   const bool full = mark_full(step, taken);
   if (full && publication.may_wait) {
@@ -350,7 +350,7 @@ Routed route(Step& step, Publication& publication) {
   const bool logged = needs_log(step, taken, retains);
   if (logged) taken.id = step.state.next_message_id();
   if (retains) outdate_retained(step, taken);
-  const bool is_new_value = retains && !publication.is_will && !is_echo(step, publication);
+  const bool is_new_value = retains && !taken.is_will() && !is_echo(step, publication);
   const MessageRef message = std::move(publication.message);
   if (message->id != MessageId::none) step.apply(MessageStored{message});
   if (retains) keep_retained(step, *message);

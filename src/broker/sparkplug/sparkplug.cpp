@@ -178,7 +178,7 @@ void note_host_state(Step& step, const Connection* publisher, const Message& mes
   if (host == nullptr) return;
   if (std::exchange(host->says_online, *online) != *online) host->since = message.published_at;
   if (host->client_id.empty())
-    host->client_id = excerpt(message.publisher, SparkplugView::kTopicBytesMax);
+    host->client_id = excerpt(message.client_id(), SparkplugView::kTopicBytesMax);
   // A bridge may bring back an old STATE of a host that was connected here.
   if (publisher == nullptr || !*online ||
       (publisher->bridge && step.state.sparkplug_notes().contains(message.topic)))
@@ -356,7 +356,7 @@ void note_sparkplug_retained(Step& step, const Message& message) {
   SparkplugNode* const node = birth.empty() ? nullptr : node_entry(step.context.sparkplug, topic);
   if (node == nullptr) return;
   if (node->client_id.empty())
-    node->client_id = excerpt(message.publisher, SparkplugView::kTopicBytesMax);
+    node->client_id = excerpt(message.client_id(), SparkplugView::kTopicBytesMax);
   if (topic.device.empty()) {
     node->birth_at = message.published_at;
   } else if (SparkplugDevice* const device =

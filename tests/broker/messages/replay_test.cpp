@@ -83,18 +83,6 @@ TEST_CASE("a missing session is restored with its valid subscriptions, and expir
   CHECK(lab.state().session_count() == 0);
 }
 
-TEST_CASE("a message that may be a will is skipped only if its client has that will here") {
-  Lab lab;
-  lab.join(v5("c", 60)).disconnect();
-  lab.join(with_will(v5("device"), will("t", "offline")));
-  ReplayedMessage replayed = set_aside_for("c");
-  replayed.may_be_will = true;
-  replayed.message.publisher = "device";
-  CHECK(replay_in(lab, replayed)->published == 1);
-  replayed.message.payload = "offline";
-  CHECK(replay_in(lab, replayed)->skipped == 1);
-}
-
 TEST_CASE("nothing is replayed while the disk is nearly full") {
   Lab lab;
   lab.join(v5("c", 60)).disconnect();

@@ -110,6 +110,21 @@ TEST_CASE("with No Local a client does not get back what it has retained") {
   CHECK(client.next().empty());
 }
 
+TEST_CASE("a retained will is marked as one, and still belongs to its client") {
+  Lab lab;
+  mqtt::Will kept = will("t", "dead");
+  kept.retain = true;
+  lab.join(with_will(v5("c"), std::move(kept))).lose();
+  CHECK(lab.state().find_retained("t")->is_will());
+  Client& client = lab.join(v5("c"));
+  mqtt::SubscribeEntry deaf = entry("t");
+  deaf.no_local = true;
+  client.subscribe(deaf);
+  CHECK(client.next().empty());
+  client.publish(retained("t", "alive"));
+  CHECK_FALSE(lab.state().find_retained("t")->is_will());
+}
+
 TEST_CASE("many retained messages come in pages, each when the one before is with the kernel") {
   Lab lab;
   Client& publisher = lab.join(v5("p"));
