@@ -16,6 +16,21 @@ std::string at(Lsn lsn) {
   return fmt::format("record {}: ", lsn);
 }
 
+tl::unexpected<Error> misfit() {
+  return failure("mutations do not fit their frame");
+}
+
+Result<OpenedRecord> read_all(RecordReader reader) {
+  OpenedRecord record = reader.head();
+  record.mutations.reserve(std::min(reader.left(), kMutationsExpectedMax));
+  while (reader.left() > 0) {
+    Result<Mutation> mutation = reader.next();
+    if (!mutation) return tl::unexpected(std::move(mutation.error()));
+    record.mutations.push_back(std::move(*mutation));
+  }
+  return record;
+}
+
 }  // namespace
 
 void RecordDraft::add(const Mutation& mutation) {
@@ -46,46 +61,59 @@ Record RecordDraft::seal(const Position& previous, Term term, Instant at) {
   return record;
 }
 
-Result<OpenedRecord> open_record(ByteView bytes, const Position& previous) {
+Result<RecordReader> RecordReader::open(ByteView bytes, const Position& previous) {
   const Lsn expected = previous.lsn + 1;
-  auto record = open_record(bytes);
+  auto record = open(bytes);
   if (!record) return failure(at(expected) + record.error().text, record.error().cause);
-  if (record->position.lsn != expected)
-    return failure("{}found {} instead", at(expected), record->position.lsn);
-  if (record->previous_chain != previous.chain)
+  if (record->head_.position.lsn != expected)
+    return failure("{}found {} instead", at(expected), record->head_.position.lsn);
+  if (record->head_.previous_chain != previous.chain)
     return failure(at(expected) + "does not follow the one before it");
   return record;
 }
 
-Result<OpenedRecord> open_record(ByteView bytes) {
+Result<RecordReader> RecordReader::open(ByteView bytes) {
   Reader reader(bytes);
   const std::uint8_t format = reader.u8();
-  OpenedRecord record;
-  record.position.term = {reader.u64(), reader.u64()};
-  record.position.lsn = reader.u64();
-  record.previous_chain = reader.u64();
-  record.at.ms = static_cast<std::int64_t>(reader.u64());
+  OpenedRecord head;
+  head.position.term = {reader.u64(), reader.u64()};
+  head.position.lsn = reader.u64();
+  head.previous_chain = reader.u64();
+  head.at.ms = static_cast<std::int64_t>(reader.u64());
   if (!reader.ok()) return failure("shorter than its header");
   if (format != kRecordFormat)
     return failure(fmt::format("format {} is not supported, only format {}", format, kRecordFormat),
                    Error::Cause::other_format);
   if (reader.size() < kChecksumSize) return failure("cut short");
   const std::size_t body_size = bytes.size() - kChecksumSize;
-  record.position.chain = checksum(bytes.substr(0, body_size), record.previous_chain);
+  head.position.chain = checksum(bytes.substr(0, body_size), head.previous_chain);
   Reader tail(bytes.substr(body_size));
-  if (tail.u64() != record.position.chain) return failure("checksum does not match");
+  if (tail.u64() != head.position.chain) return failure("checksum does not match");
 
-  Reader body(reader.bytes(reader.size() - kChecksumSize));
-  const std::uint64_t count = body.varint();
-  if (count > body.size()) body.fail();
-  record.mutations.reserve(std::min(count, kMutationsExpectedMax));
-  for (std::uint64_t i = 0; body.ok() && i < count; ++i) {
-    if (const std::size_t kind = Reader(body).u8(); kind > kLastMutationKind)
-      return failure(fmt::format("mutation {} is not known", kind), Error::Cause::other_format);
-    record.mutations.push_back(read_mutation(body));
-  }
-  if (!body.done()) return failure("mutations do not fit their frame");
+  RecordReader record(std::move(head), reader.bytes(reader.size() - kChecksumSize));
+  if (record.left_ > record.body_.size() || (record.left_ == 0 && !record.body_.done()))
+    return misfit();
   return record;
+}
+
+Result<Mutation> RecordReader::next() {
+  if (const std::size_t kind = Reader(body_).u8(); kind > kLastMutationKind)
+    return failure(fmt::format("mutation {} is not known", kind), Error::Cause::other_format);
+  Mutation mutation = read_mutation(body_);
+  if (--left_ == 0 ? !body_.done() : !body_.ok()) return misfit();
+  return mutation;
+}
+
+Result<OpenedRecord> open_record(ByteView bytes, const Position& previous) {
+  auto reader = RecordReader::open(bytes, previous);
+  if (!reader) return tl::unexpected(reader.error());
+  auto record = read_all(std::move(*reader));
+  if (!record) return failure(at(previous.lsn + 1) + record.error().text, record.error().cause);
+  return record;
+}
+
+Result<OpenedRecord> open_record(ByteView bytes) {
+  return RecordReader::open(bytes).and_then(read_all);
 }
 
 }  // namespace tandemq

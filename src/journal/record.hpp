@@ -16,6 +16,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace tandemq {
@@ -56,6 +57,26 @@ struct OpenedRecord {
   std::uint64_t previous_chain = 0;
   Instant at;  // The time at which the record was sealed.
   std::vector<Mutation> mutations;
+};
+
+// Decodes the mutations of a record one at a time. The record's bytes must outlive it.
+class RecordReader {
+ public:
+  // Fails if the format or the checksum is wrong, or if the record does not follow `previous`.
+  static Result<RecordReader> open(ByteView bytes, const Position& previous);
+  static Result<RecordReader> open(ByteView bytes);  // Checks only the record itself.
+
+  [[nodiscard]] const OpenedRecord& head() const { return head_; }  // Without its mutations.
+  [[nodiscard]] std::uint64_t left() const { return left_; }
+  Result<Mutation> next();  // Requires left() > 0.
+
+ private:
+  RecordReader(OpenedRecord head, ByteView body)
+      : head_(std::move(head)), body_(body), left_(body_.varint()) {}
+
+  OpenedRecord head_;
+  Reader body_;
+  std::uint64_t left_;
 };
 
 // Decodes a record. Fails if its format or checksum is wrong, or if it does not follow `previous`.
