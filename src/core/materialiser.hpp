@@ -4,6 +4,7 @@
 // out for writing. Rounds do not overlap. Does no I/O. Owned by Primary or Standby; core thread.
 #pragma once
 
+#include "base/slice_is_over.hpp"
 #include "session/state.hpp"
 
 #include <optional>
@@ -20,11 +21,16 @@ class Materialiser {
   // Returns true if the next round of copying changes to the tables should begin. `last` is the end
   // of the log.
   [[nodiscard]] bool due(Lsn last, Instant now) const;
-  // Returns when the next round is due by time alone, or never.
+  // Returns when the next round is due by time alone, or never. During a collection, that time
+  // is in the past.
   [[nodiscard]] Instant next_due(Lsn last) const;
   // Begins a round by collecting the State's changes for the tables. The log up to `at` must
   // contain all of them.
-  void collect(const Position& at, Instant now);
+  void collect(const Position& at, Instant now, const SliceIsOver& slice_is_over = {});
+  // Returns true if the time slice ended during the collection. The State must then stay unchanged
+  // until continue_collecting() has done the rest.
+  [[nodiscard]] bool is_collecting() const { return is_collecting_; }
+  void continue_collecting(const SliceIsOver& slice_is_over = {});
   // Returns the collected table changes once the log is committed up to their position, and only
   // once. Returns nothing otherwise.
   std::optional<TableChanges> take(Lsn committed);
@@ -49,6 +55,7 @@ class Materialiser {
   std::uint64_t unwritten_bytes_max_ = UINT64_MAX;
   std::optional<TableChanges> changes_;
   bool under_way_ = false;
+  bool is_collecting_ = false;
 };
 
 }  // namespace tandemq

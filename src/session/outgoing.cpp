@@ -194,9 +194,10 @@ DeliveryEntry Outgoing::remove(std::size_t i) {
   return removed;
 }
 
-void Outgoing::set_has_row(std::size_t i) {
+Delivery Outgoing::set_has_row(std::size_t i) {
   if (i >= deliveries_.size()) return backlog_->packed.set_has_row(i - deliveries_.size());
   deliveries_[i].has_row = true;
+  return deliveries_[i].view();
 }
 
 void Outgoing::clear_has_row() {

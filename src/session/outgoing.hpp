@@ -67,7 +67,8 @@ class Outgoing {
   // the returned entry, because the delivery no longer needs it.
   DeliveryEntry release(std::size_t i);
   DeliveryEntry remove(std::size_t i);
-  void set_has_row(std::size_t i);
+  // Marks delivery `i` as written, and returns it. Its summary may have only the id.
+  Delivery set_has_row(std::size_t i);
   void clear_has_row();
 
  private:

@@ -144,10 +144,11 @@ void PackedQueue::drop_empty_chunks() {
   for (const Chunk& chunk : chunks_) append_count(chunk.deliveries.size());
 }
 
-void PackedQueue::set_has_row(std::size_t i) {
+Delivery PackedQueue::set_has_row(std::size_t i) {
   const auto [chunk, place] = locate(i);
   auto& deliveries = chunks_[chunk].deliveries;
   deliveries.set(place, kFlags, deliveries.get(place, kFlags) | kHasRowBit);
+  return chunks_[chunk].read(place);
 }
 
 void PackedQueue::clear_has_row() {

@@ -31,7 +31,7 @@ class PackedQueue {
   Delivery push_back(DeliveryEntry&& entry, MessageId message, MessageTable& messages);
   // Removes and returns delivery `i`. The result takes over its reference to the message.
   DeliveryEntry take(std::size_t i);
-  void set_has_row(std::size_t i);
+  Delivery set_has_row(std::size_t i);  // Returns the delivery, with only the id in its summary.
   void clear_has_row();
 
  private:

@@ -149,7 +149,11 @@ class State {
   [[nodiscard]] const TableMarks& marks() const { return marks_; }
   // Returns the rows to write and delete since the last call, and clears their marks. `at` is this
   // State's position in the log. Call tables_written() before the next call.
-  [[nodiscard]] TableChanges collect_changes(const Position& at);
+  [[nodiscard]] TableChanges collect_changes(const Position& at, TableChanges changes = {});
+  // Does a part of that work in advance: adds the rows of a few sessions and their queues. Returns
+  // false if it has added the last ones. No mutation may be applied until collect_changes() has
+  // been given these `changes`.
+  bool collect_page(TableChanges& changes);
   // Marks everything as unwritten, so that the next collection returns the whole State. All bodies
   // must be in memory.
   void mark_all();
@@ -241,7 +245,7 @@ class State {
   void keep_will(const std::string& client_id, StoredWill will);
   void forget_will(std::string_view client_id);
   void collect_session(SessionId id, TableChanges& changes);
-  void collect_blocks(TableChanges& changes);
+  void collect_block(const QueueBlock& block, TableChanges& changes);
   void collect_messages(TableChanges& changes);
   void collect_retained(TableChanges& changes);
 

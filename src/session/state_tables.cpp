@@ -18,6 +18,8 @@ constexpr std::uint64_t kRowBytesMax = 65'536;
 // A collection rewrites sparse rows up to this many bytes, or up to as many as it adds. The other
 // rows wait, because all rows become sparse at once when many sessions drain in turn.
 constexpr std::uint64_t kRewrittenBytes = 2'000'000;
+constexpr std::size_t kPageRows = 128;      // The sessions or blocks in a page of a collection.
+constexpr std::size_t kDeliveryBytes = 16;  // The usual size of a delivery in its row.
 
 TableRow sealed(Table table, std::string key, ByteView fields) {
   std::string value = seal_row(table, key, fields);
@@ -60,14 +62,35 @@ tl::unexpected<Error> inconsistent_fields() {
 
 // ---------------------------------------------------------------- collect
 
-TableChanges State::collect_changes(const Position& at) {
+bool State::collect_page(TableChanges& changes) {
+  if (marks_.collected == 0) {
+    std::ranges::sort(marks_.sessions);  // RocksDB inserts rising keys faster.
+    std::ranges::sort(marks_.blocks);
+    marks_.blocks.erase(std::unique(marks_.blocks.begin(), marks_.blocks.end()),
+                        marks_.blocks.end());
+    changes.puts.reserve(marks_.sessions.size() + marks_.blocks.size());
+  }
+  const std::size_t sessions = marks_.sessions.size();
+  const std::size_t total = sessions + marks_.blocks.size();
+  std::size_t& next = marks_.collected;
+  for (const std::size_t end = std::min(next + kPageRows, total); next < end; ++next) {
+    if (next < sessions) {
+      collect_session(marks_.sessions[next], changes);
+    } else {
+      collect_block(marks_.blocks[next - sessions], changes);
+    }
+  }
+  return next < total;
+}
+
+TableChanges State::collect_changes(const Position& at, TableChanges changes) {
   ENSURE(being_written_.empty(), "one collection at a time");
-  TableChanges changes;
   changes.at = at;
-  changes.deletes = std::exchange(marks_.gone, {});
-  for (const SessionId id : marks_.sessions) collect_session(id, changes);
+  while (collect_page(changes)) continue;
   marks_.sessions.clear();
-  collect_blocks(changes);
+  marks_.blocks.clear();
+  marks_.collected = marks_.waiting_deliveries = marks_.waiting_bytes = 0;
+  for (TableKey& row : std::exchange(marks_.gone, {})) changes.deletes.push_back(std::move(row));
   for (const auto& [id, filter] : marks_.filters) {
     const Subscription* subscription = subscriptions_.find(filter, id);
     std::string key = subscription_key(id, filter);
@@ -122,46 +145,36 @@ void State::collect_session(SessionId id, TableChanges& changes) {
   const std::uint64_t now = checksum(row.value, 1);
   if (session.row_checksum != now) changes.puts.push_back(std::move(row));
   session.row_checksum = now;
-  // Deliveries without a row are at the two ends: in the in-flight window, and at the back.
+  // The deliveries without a row are the newest ones.
   const Outgoing& outgoing = session.outgoing;
-  for (std::size_t i = 0; i < outgoing.inflight_count(); ++i)
-    if (!outgoing[i].has_row) mark_block(session, outgoing[i]);
-  for (std::size_t i = outgoing.size(); i > outgoing.inflight_count(); --i) {
-    const Delivery delivery = outgoing[i - 1];
-    if (delivery.has_row) break;
-    mark_block(session, delivery);
+  for (std::size_t end = outgoing.size(); end > 0;) {
+    const Delivery last = outgoing[end - 1];
+    if (last.has_row) break;
+    const QueueBlock block{id, block_of(last.sequence)};
+    if (!std::ranges::binary_search(marks_.blocks, block)) collect_block(block, changes);
+    end = outgoing.first_from(first_sequence(block.block));
   }
 }
 
-// Rewrites each marked block from its current content, regardless of which changes led to that.
-void State::collect_blocks(TableChanges& changes) {
-  std::sort(marks_.blocks.begin(), marks_.blocks.end());
-  const auto end = std::unique(marks_.blocks.begin(), marks_.blocks.end());
+// Writes the block from its current content, regardless of which changes led to that. Encoding its
+// older deliveries again costs less than reading their row, and version 1.0.0 reads no other form.
+void State::collect_block(const QueueBlock& block, TableChanges& changes) {
+  std::string key = queue_key(block.session, block.block);
   std::string fields;
-  for (auto block = marks_.blocks.begin(); block != end; ++block) {
-    std::string key = queue_key(block->session, block->block);
-    const Session* owner = session(block->session);  // The id may have been reused.
-    fields.clear();
-    if (owner != nullptr && owner->persistent) {
-      Writer writer(fields);
-      Outgoing& outgoing = existing(block->session).outgoing;
-      for (std::size_t i = outgoing.first_from(first_sequence(block->block)); i < outgoing.size();
-           ++i) {
-        const Delivery delivery = outgoing[i];
-        if (block_of(delivery.sequence) != block->block) break;
-        if (!delivery.has_row && delivery.phase == DeliveryPhase::queued)
-          end_waiting(delivery.size());
-        write_delivery(writer, delivery);
-        outgoing.set_has_row(i);
-      }
-    }
-    if (fields.empty()) {
-      changes.deletes.push_back({Table::queue, std::move(key)});
-    } else {
-      changes.puts.push_back(sealed(Table::queue, std::move(key), fields));
-    }
+  const Session* owner = session(block.session);  // The id may have been reused.
+  if (owner != nullptr && owner->persistent) {
+    Writer writer(fields);
+    Outgoing& outgoing = existing(block.session).outgoing;
+    const std::size_t first = outgoing.first_from(first_sequence(block.block));
+    const std::size_t end = outgoing.first_from(first_sequence(block.block + 1));
+    fields.reserve((end - first) * kDeliveryBytes);
+    for (std::size_t i = first; i < end; ++i) write_delivery(writer, outgoing.set_has_row(i));
   }
-  marks_.blocks.clear();
+  if (fields.empty()) {
+    changes.deletes.push_back({Table::queue, std::move(key)});
+  } else {
+    changes.puts.push_back(sealed(Table::queue, std::move(key), fields));
+  }
 }
 
 void State::collect_messages(TableChanges& changes) {

@@ -39,6 +39,7 @@ struct TableMarks {
   std::size_t unwritten_retained = 0;  // Retained messages among them.
   std::size_t waiting_deliveries = 0;  // The number of queued deliveries that have no row.
   std::uint64_t waiting_bytes = 0;     // The total size of their messages.
+  std::size_t collected = 0;  // The entries of `sessions`, then of `blocks`, that a round has done.
 
   void add_filter(SessionId session, const std::string& filter) {
     if (filters.emplace(session, filter).second) single_bytes += filter.size();

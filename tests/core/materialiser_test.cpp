@@ -90,7 +90,7 @@ TEST_CASE("what waits in queues is written early: from 16384 deliveries or 4 MB 
   Materialiser materialiser(state, 0);
   write_round(materialiser, 1);
   SUBCASE("deliveries") {
-    open_more(state, 600);  // With fewer sessions the growth would begin a round first.
+    open_more(state, 511);  // With fewer sessions the growth would begin a round first.
     for (std::uint64_t i = 0; i < 16'383; ++i) queue(state, i, 1);
     CHECK_FALSE(materialiser.due(2, kStart));
     queue(state, 16'383, 1);
@@ -152,7 +152,7 @@ TEST_CASE("32768 retained topics begin a round early, and further updates of few
   CHECK_FALSE(materialiser.due(3, kStart));
 }
 
-TEST_CASE("with 1000 to 8192 busy sessions a round follows after two seconds") {
+TEST_CASE("each thousand busy sessions delay a round by a second, up to a minute") {
   State state;
   Materialiser materialiser(state, 0);
   write_round(materialiser, 1);
@@ -162,8 +162,33 @@ TEST_CASE("with 1000 to 8192 busy sessions a round follows after two seconds") {
   CHECK(materialiser.next_due(2) == kStart + 2'000ms);
   CHECK_FALSE(materialiser.due(2, kStart + 1'999ms));
   CHECK(materialiser.due(2, kStart + 2'000ms));
-  open_more(state, 7'193);
-  CHECK(materialiser.next_due(2) == kStart + 1'000ms);
+  open_more(state, 9'000);
+  CHECK(materialiser.next_due(2) == kStart + 11s);
+  open_more(state, 60'000);
+  CHECK(materialiser.next_due(2) == kStart + 61s);
+}
+
+TEST_CASE("broadcasts begin a round when they have queued half a block for each session") {
+  State state;
+  open_more(state, 1'000);
+  Materialiser materialiser(state, 0);
+  write_round(materialiser, 1);
+  for (std::uint64_t sequence = 0; sequence < 32; ++sequence) {
+    CHECK_FALSE(materialiser.due(2, kStart));
+    Message message;
+    const MessageId id = message.id = state.next_message_id();
+    message.payload = std::string(10'000, 'p');
+    state.apply(MessageStored{std::make_shared<const Message>(std::move(message))});
+    for (std::uint32_t session = 1; session <= 1'000; ++session) {
+      Queued queued;
+      queued.session = static_cast<SessionId>(session);
+      queued.sequence = sequence;
+      queued.message = id;
+      queued.qos = mqtt::QoS::at_least_once;
+      state.apply(queued);
+    }
+  }
+  CHECK(materialiser.due(2, kStart));
 }
 
 TEST_CASE("what is in flight waits for the round of each second") {
