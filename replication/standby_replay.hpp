@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/slice_is_over.hpp"
 #include "replication/protocol.hpp"
 #include "session/state.hpp"
 
@@ -25,7 +26,11 @@ class StandbyReplay {
   void begin(Term term) { leader_ = term; }
   // Validates and applies the records. The error is for the log; records before the invalid one
   // stay applied.
-  Result<void> receive(Records&& records);
+  Result<void> receive(Records&& records, const SliceIsOver& slice_is_over = {});
+  // Returns true if the time slice ended within a large record. The State is then ahead of end(),
+  // and resume() must complete the records before any others are received.
+  [[nodiscard]] bool is_applying() const { return reader_.has_value(); }
+  Result<void> resume(const SliceIsOver& slice_is_over = {});
   // Returns this node's digest of the same part as `theirs`. Fails if `theirs` is for another log
   // position. If the digests differ, this State does not match the log.
   [[nodiscard]] Result<StateDigest> matching_digest(const StateDigest& theirs) const;
@@ -45,7 +50,7 @@ class StandbyReplay {
   [[nodiscard]] bool wants_flush() const { return wants_flush_; }
 
  private:
-  Result<void> apply(SharedText&& bytes);
+  Result<void> apply(const SliceIsOver& slice_is_over);
 
   State& state_;
   Position end_;
@@ -53,6 +58,9 @@ class StandbyReplay {
   Lsn committed_;  // The commit position that the primary has reported.
   Durable progress_;
   bool wants_flush_ = false;
+  Records received_;                    // The frame that is being applied.
+  std::size_t next_ = 0;                // The index of its first record that is not complete.
+  std::optional<RecordReader> reader_;  // The rest of that record.
   std::vector<Record> records_;
 };
 

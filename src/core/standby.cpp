@@ -15,11 +15,12 @@ constexpr std::uint32_t kAckPauseDivisor = 8;
 }  // namespace
 
 Standby::Standby(State& state, const Config& config, const Position& end, Lsn tables_at,
-                 Term term_seen)
+                 Term term_seen, SliceIsOver slice_is_over)
     : state_(state),
       buffers_(buffer_sizes(config.memory)),
       timeout_(config.replication.timeout),
       acks_on_receipt_(config.replication.mode < ReplicationMode::written),
+      slice_is_over_(std::move(slice_is_over)),
       replay_(state, end),
       materialiser_(state, tables_at),
       tables_at_(tables_at),
@@ -45,6 +46,8 @@ Hello Standby::connected(Hello hello, Instant now) {
 
 void Standby::disconnected() {
   phase_ = Phase::absent;
+  waiting_.clear();  // They were not acknowledged, like frames that are still in the network.
+  if (replay_.is_applying() && !replay_.resume()) wants_snapshot_ = true;
   frames_.clear();
 }
 
@@ -56,6 +59,25 @@ void Standby::withdraw() {
 void Standby::on_frame(Frame&& frame, Instant now) {
   if (phase_ == Phase::absent) return;  // Ignore frames that were in transit at the hang-up.
   last_frame_at_ = now_ = now;
+  const bool needs_state = std::holds_alternative<Records>(frame) ||
+                           std::holds_alternative<StateDigest>(frame) ||
+                           std::holds_alternative<HandOver>(frame);
+  if (needs_state && is_busy()) return waiting_.push_back(std::move(frame));
+  dispatch(std::move(frame));
+}
+
+void Standby::continue_pages() {
+  materialiser_.continue_collecting(slice_is_over_);
+  if (replay_.is_applying()) note_applied(replay_.resume(slice_is_over_));
+  while (!is_between_pages() && !waiting_.empty()) {
+    Frame frame = std::move(waiting_.front());
+    waiting_.pop_front();
+    if (phase_ != Phase::absent) dispatch(std::move(frame));
+    if (slice_is_over_()) return;
+  }
+}
+
+void Standby::dispatch(Frame&& frame) {
   if (auto* records = std::get_if<Records>(&frame)) {
     on(std::move(*records));
   } else if (const auto* ping = std::get_if<Ping>(&frame)) {
@@ -140,10 +162,13 @@ void Standby::on(const Refused& refused) {
 void Standby::on(Records&& records) {
   if (phase_ != Phase::following) return hang_up("records without a welcome");
   primary_end_.lsn = std::max(primary_end_.lsn, records.committed);
-  const auto taken = replay_.receive(std::move(records));
+  note_applied(replay_.receive(std::move(records), slice_is_over_));
+}
+
+void Standby::note_applied(const Result<void>& applied) {
   primary_end_.lsn = std::max(primary_end_.lsn, replay_.end().lsn);
   ack_pending_ = ack_pending_ || acks_on_receipt_;
-  if (!taken) report_mismatch(taken.error().text);
+  if (!applied) report_mismatch(applied.error().text);
 }
 
 void Standby::on(const Ping& ping) {
@@ -162,8 +187,11 @@ void Standby::on(const Ping& ping) {
   replay_.receive(ping);
   primary_end_.lsn = std::max(primary_end_.lsn, ping.committed);
   ack_pending_ = true;
-  if (ping.in_sync && !in_sync_) actions_.emplace_back(PersistInSync{});
-  in_sync_ = ping.in_sync;
+  // The Ping may have overtaken records that this node needs in order to be in sync.
+  const bool has_all = ping.committed <= replay_.end().lsn || !is_busy();
+  const bool in_sync = ping.in_sync && (in_sync_ || has_all);
+  if (in_sync && !in_sync_) actions_.emplace_back(PersistInSync{});
+  in_sync_ = in_sync;
 }
 
 void Standby::on(const StateDigest& digest) {
@@ -213,6 +241,7 @@ void Standby::hang_up(std::string reason, bool alarm) {
 
 void Standby::tick(Instant now) {
   now_ = now;
+  continue_pages();
   if (phase_ == Phase::absent || now - last_frame_at_ < timeout_) return;
   phase_ = Phase::absent;
   actions_.emplace_back(
@@ -220,6 +249,7 @@ void Standby::tick(Instant now) {
 }
 
 Instant Standby::next_due() const {
+  if (is_busy()) return {};
   // take_tables() begins no round while a full sync is wanted.
   const Instant round =
       wants_snapshot_ ? Instant::never() : materialiser_.next_due(replay_.settled());
@@ -259,8 +289,8 @@ std::vector<Record> Standby::take_records() {
 
 std::optional<TableChanges> Standby::take_tables() {
   // The State is at the end of the log, so a round must wait until that is committed.
-  if (!wants_snapshot_ && materialiser_.due(replay_.end().lsn, now_))
-    materialiser_.collect(replay_.end(), now_);
+  if (!wants_snapshot_ && !replay_.is_applying() && materialiser_.due(replay_.end().lsn, now_))
+    materialiser_.collect(replay_.end(), now_, slice_is_over_);
   auto changes = materialiser_.take(replay_.settled());
   if (changes) tables_at_ = changes->at.lsn;
   return changes;
@@ -268,6 +298,7 @@ std::optional<TableChanges> Standby::take_tables() {
 
 std::optional<TableChanges> Standby::finish_tables() {
   if (!materialiser_.under_way()) return std::nullopt;
+  materialiser_.continue_collecting();
   auto changes = materialiser_.take(UINT64_MAX);
   if (changes) {
     tables_at_ = changes->at.lsn;

@@ -10,6 +10,7 @@
 #include "replication/standby_replay.hpp"
 #include "replication/standby_status.hpp"
 
+#include <deque>
 #include <optional>
 #include <string>
 #include <variant>
@@ -53,14 +54,17 @@ class Standby {
   enum class Phase : std::uint8_t { absent, greeting, following, snapshot };
 
   // `state` must match the log at `end`. The tables are current to `tables_at`.
-  Standby(State& state, const Config& config, const Position& end, Lsn tables_at, Term term_seen);
+  // With `slice_is_over`, large records and rounds are done in pages, which tick() continues.
+  Standby(State& state, const Config& config, const Position& end, Lsn tables_at, Term term_seen,
+          SliceIsOver slice_is_over = {});
 
   // ---- The link to the primary.
   // Starts the handshake on a new link to the primary, and returns `hello` with this node's term
   // and log position filled in. If `hello` already asks for a snapshot, it keeps its own position,
   // which describes a damaged store.
   [[nodiscard]] Hello connected(Hello hello, Instant now);
-  // Ends the link after the primary or the network has closed it.
+  // Ends the link after the primary or the network has closed it. A record that is half applied is
+  // completed, so take_records() may have more.
   void disconnected();
   // Ends the link for a reason of this node's own. The silence that follows says nothing about the
   // primary, so this node is no longer in sync.
@@ -130,6 +134,13 @@ class Standby {
   [[nodiscard]] Lsn tables_at() const { return tables_at_; }
 
  private:
+  [[nodiscard]] bool is_between_pages() const {
+    return replay_.is_applying() || materialiser_.is_collecting();
+  }
+  [[nodiscard]] bool is_busy() const { return is_between_pages() || !waiting_.empty(); }
+  void continue_pages();
+  void dispatch(Frame&& frame);
+  void note_applied(const Result<void>& applied);
   void on(Welcome&& welcome);
   void on(const Refused& refused);
   void on(Records&& records);
@@ -144,6 +155,8 @@ class Standby {
   const BufferSizes buffers_;
   const Milliseconds timeout_;
   const bool acks_on_receipt_;  // The replication mode does not wait for the write.
+  const SliceIsOver slice_is_over_;
+  std::deque<Frame> waiting_;  // The frames that need the State, while pages have it.
   StandbyReplay replay_;
   Materialiser materialiser_;
   Lsn tables_at_;

@@ -51,7 +51,8 @@ LogReceiver::LogReceiver(const NodeParts& node, failover::PairController& contro
       controller_(controller),
       log_(node.log),
       pair_(pair),
-      standby_(*data_.state, config_, data_.position, data_.tables_at, file_.state().term_seen),
+      standby_(*data_.state, config_, data_.position, data_.tables_at, file_.state().term_seen,
+               [this] { return slice_.is_over(); }),
       timer_(node.io),
       committer_(*data_.store, node.config(),
                  {[this](Lsn written, Lsn flushed) {
@@ -71,6 +72,7 @@ LogReceiver::~LogReceiver() {
 void LogReceiver::post(std::function<void()> work) {
   asio::post(node_.io, [this, work = std::move(work)] {
     if (stopped_) return;
+    slice_ = {};
     work();
     if (!stopped_) drain();
   });
@@ -101,6 +103,7 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
       return node_.logins.learn(logins->digests);
     }
     if (data_.store->damage().found()) standby_.store_damaged();
+    slice_ = {};
     standby_.on_frame(std::move(frame), clock_.now());
     drain();
   };
@@ -110,6 +113,7 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
     link_.reset();
     offered_ = false;
     standby_.disconnected();
+    append_records();
     if (followed) closed_at_ = clock_.now();
     if (followed) pair_.links().dial_now();
   };
@@ -123,6 +127,7 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
 
 void LogReceiver::drop_link(const std::string& reason) {
   standby_.withdraw();
+  append_records();
   offered_ = false;
   if (const PeerConnector::Link link = std::exchange(link_, nullptr)) {
     // Two standbys dial each other again and again, so the same reason is logged only once.
@@ -169,9 +174,13 @@ bool LogReceiver::mark_outdated() {
 
 // ---------------------------------------------------------------- execute
 
-void LogReceiver::drain() {
+void LogReceiver::append_records() {
   for (Record& record : standby_.take_records())
     committer_.append(std::move(record), standby_.wants_flush());
+}
+
+void LogReceiver::drain() {
+  append_records();
   committer_.set_flush(standby_.wants_flush());
   if (auto changes = standby_.take_tables()) committer_.write_tables(std::move(*changes));
   for (StandbyAction& demand : standby_.take_actions()) {

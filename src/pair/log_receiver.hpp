@@ -12,6 +12,7 @@
 #include "core/data.hpp"
 #include "core/log.hpp"
 #include "core/standby.hpp"
+#include "core/time_slice.hpp"
 #include "failover/pair_controller.hpp"
 #include "os/worker_thread.hpp"
 #include "pair/node_parts.hpp"
@@ -91,6 +92,7 @@ class LogReceiver {
   [[nodiscard]] const std::optional<Snapshot>& snapshot() const { return snapshot_; }
 
  private:
+  void append_records();
   void drain();
   void execute(StandbyAction&& demand);
   Result<void> export_tail(Lsn fork, Term term_seen);
@@ -120,6 +122,7 @@ class LogReceiver {
   failover::PairController& controller_;
   std::shared_ptr<Logger> log_;
   PairService& pair_;
+  TimeSlice slice_;
   Standby standby_;
   PeerConnector::Link link_;
   std::string peer_;
