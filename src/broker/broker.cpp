@@ -217,8 +217,12 @@ Instant Broker::next_due() const {
 }
 
 void Broker::tick(Instant now, Effects& effects) {
-  if (has_deferred()) return continue_deferred(context_, now, effects);
   Step pages(context_, now, effects);
+  if (is_broadcasting()) {
+    if (continue_broadcast(context_)) publish_dead_letters(pages);
+    return;
+  }
+  if (has_deferred()) return continue_deferred(context_, now, effects);
   retry_fetches(pages);
   continue_sending(pages);
   continue_hand_overs(pages);
@@ -242,6 +246,10 @@ void Broker::tick(Instant now, Effects& effects) {
   if (!context_.routing.dead_letters.empty()) publish_dead_letters(pages);
 }
 
+void Broker::finish_broadcasts(Instant now, Effects& effects) {
+  while (is_broadcasting()) tick(now, effects);
+}
+
 void Broker::retry_blocked(Instant now, Effects& effects) {
   context_.clients.connect_queue.served = 0;
   context_.clients.accepted.clear();
@@ -251,6 +259,7 @@ void Broker::retry_blocked(Instant now, Effects& effects) {
 }
 
 void Broker::disconnect_clients(Instant now, Effects& effects) {
+  finish_broadcasts(now, effects);
   const ReasonCode reason = context_.policy.config.mqtt.server_reference.empty()
                                 ? ReasonCode::server_shutting_down
                                 : ReasonCode::use_another_server;

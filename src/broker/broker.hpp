@@ -43,7 +43,13 @@ class Broker {
   [[nodiscard]] Instant next_due() const;
   // Returns whether a step has run out of time (OngoingWork::slice_is_over). If so, tick() only
   // continues that step, and further client events have to wait.
-  [[nodiscard]] bool has_deferred() const { return !context_.ongoing.deferred.empty(); }
+  [[nodiscard]] bool has_deferred() const {
+    return !context_.ongoing.deferred.empty() || is_broadcasting();
+  }
+  // Returns whether a message has reached only some of its receivers (broker/messages/route.hpp).
+  // The record must then stay open, and only tick() and disconnect_clients() may be called.
+  [[nodiscard]] bool is_broadcasting() const { return !context_.ongoing.broadcasts.empty(); }
+  void finish_broadcasts(Instant now, Effects& effects);  // However long that takes.
   // Retries blocked publishers and resets the per-batch counts. Call it after each batch.
   void retry_blocked(Instant now, Effects& effects);
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/shared_text.hpp"
+#include "base/slice_is_over.hpp"
 #include "base/time.hpp"
 #include "base/timers.hpp"
 #include "broker/bridging/site.hpp"
@@ -46,6 +47,8 @@
 #include <vector>
 
 namespace tandemq {
+
+struct Broadcast;
 
 // The subject of a timer. Its handler checks whether the deadline still applies.
 struct Due {
@@ -131,8 +134,10 @@ struct OngoingWork {
   FetchRetry fetch_retry;
   // The remaining work of steps that ran out of time, in order. See Step::run_or_defer().
   std::deque<std::function<void(Step&)>> deferred;
-  // An optional callback from the owner of Broker that returns whether it needs its thread back.
-  std::function<bool()> slice_is_over;
+  // The messages that are routed in pages, oldest first. They go before `deferred`.
+  std::deque<std::shared_ptr<Broadcast>> broadcasts;
+  std::size_t broadcast_subscriptions = 2'048;  // More than these matches make a broadcast.
+  SliceIsOver slice_is_over;                    // The owner of Broker may set it.
   // The time after which received events may still be waiting for their step. The owner sets it.
   Instant events_until = Instant::never();
 };

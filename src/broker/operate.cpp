@@ -116,7 +116,10 @@ Result<Routed> publish_message(Step& step, Message message) {
     return tl::unexpected(allowed.error());
   message.published_at = step.now;
   Publication publication{std::make_shared<Message>(std::move(message)), SessionId::none, true};
-  const Routed routed = route(step, publication);
+  return result_for_operator(route(step, publication));
+}
+
+Result<Routed> result_for_operator(Routed routed) {
   if (routed == Routed::disk_full)
     return failure("The disk of the broker is nearly full; nothing was published.");
   if (routed == Routed::queue_full)

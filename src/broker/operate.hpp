@@ -52,5 +52,7 @@ std::size_t delete_retained(Step& step, std::string_view filter, TopicCursor& cu
 // Publishes a message for the operator, and returns how it was routed. Fails if the message is not
 // allowed, the disk is nearly full or a full queue refuses it; no client has received it then.
 Result<Routed> publish_message(Step& step, Message message);
+// Turns a refusal into the error of publish_message(). It is for the late result of a broadcast.
+Result<Routed> result_for_operator(Routed routed);
 
 }  // namespace tandemq

@@ -29,9 +29,10 @@ class Step {
   Milliseconds pause{};  // The time since the previous packet of the client being handled.
 
   // Returns true if the core thread's time slice is over, so that a loop over costly work must stop
-  // and let heartbeats be served.
+  // and let heartbeats be served. Further work must also wait for a broadcast.
   [[nodiscard]] bool must_yield() const {
-    return context.ongoing.slice_is_over && context.ongoing.slice_is_over();
+    const OngoingWork& ongoing = context.ongoing;
+    return ongoing.slice_is_over && (!ongoing.broadcasts.empty() || ongoing.slice_is_over());
   }
   // Calls work(step) now if there is time. Otherwise a later tick calls it, before any further
   // event or timer, but possibly after an operator's command. `work` must not hold references.

@@ -66,6 +66,7 @@ void Primary::step(Event&& event, Instant now) {
 
 void Primary::tick(Instant now) {
   if (frozen_) return;
+  if (materialiser_.is_collecting()) return materialiser_.continue_collecting(slice_is_over());
   broker_.tick(now, effects_);
 }
 
@@ -79,10 +80,11 @@ Instant Primary::draft_due() const {
 }
 
 std::optional<Record> Primary::seal(Instant now, bool at_once) {
-  if (!frozen_) broker_.retry_blocked(now, effects_);
+  if (!frozen_ && !is_between_pages()) broker_.retry_blocked(now, effects_);
   ++broker_.context().telemetry.counters.batches;
   Outputs& free = effects_.at(CommitLevel::memory);
   if (!free.empty()) ready_.push_back(take_all(free));
+  if (broker_.is_broadcasting()) return std::nullopt;
   if (frozen_) {
     effects_.record = {};  // Drops the changes of closing clients; this State ends with the role.
     hold_outputs();
@@ -111,7 +113,7 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
   }
   if (held > 0 || round || at_once) last_awaited_ = std::max(last_awaited_, position_.lsn);
   hold_outputs();
-  if (round) materialiser_.collect(position_, now);
+  if (round) materialiser_.collect(position_, now, slice_is_over());
   return record;
 }
 

@@ -37,10 +37,16 @@ class Primary {
   // Returns when tick() and seal() must next be called, or never.
   [[nodiscard]] Instant next_due() const;
 
+  // Returns true while a broadcast or a round of the tables is half done. Only tick() and seal()
+  // may then be called, and no other change may be made to the State.
+  [[nodiscard]] bool is_between_pages() const {
+    return broker_.is_broadcasting() || materialiser_.is_collecting();
+  }
+
   // Ends the batch, and returns its record, if any, which the caller must append to the log. Unless
   // `at_once` is set, changes that no output waits for, such as acknowledgements from subscribers,
   // may be deferred to a later record for up to 10 ms. Messages may be deferred too, with their
-  // outputs, until the end of the commit window.
+  // outputs, until the end of the commit window. There is no record between two pages.
   std::optional<Record> seal(Instant now, bool at_once = true);
   // Sets whether commits currently sync the disk, which selects the commit window.
   void set_syncing(bool syncs) { syncs_ = syncs; }
@@ -80,6 +86,9 @@ class Primary {
 
  private:
   [[nodiscard]] Instant draft_due() const;  // When the deferred changes have to be sealed.
+  [[nodiscard]] const SliceIsOver& slice_is_over() const {
+    return broker_.context().ongoing.slice_is_over;
+  }
   void hold_outputs();
 
   Broker broker_;

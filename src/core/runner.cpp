@@ -115,8 +115,10 @@ void Runner::run(const Closure& closure) {
   finish_batch(now);
 }
 
-void Runner::loop() {
-  for (StepTimer timer(timings_.long_step_ns); !io_.stopped(); timer.end_step()) {
+void Runner::loop(Milliseconds long_step, LongStep on_long_step) {
+  long_step_ = long_step;
+  on_long_step_ = std::move(on_long_step);
+  for (StepTimer timer(timings_.long_step_ns); !io_.stopped(); end_step(timer)) {
     if (pause_.count() > 0) {
       serve_others(timer);
     } else if (!has_work()) {
@@ -129,13 +131,29 @@ void Runner::loop() {
   }
 }
 
+void Runner::end_step(StepTimer& timer) {
+  const auto took = std::chrono::floor<Milliseconds>(timer.end_step());
+  if (took >= long_step_)
+    on_long_step_(took, blamed_.empty() ? "network or replication traffic" : blamed_);
+  blamed_.clear();
+}
+
+// Remembers the operation that began at `began`, if it is the first to take half of a long step.
+void Runner::blame(std::string_view operation, Instant began) {
+  if (!slice_.is_over() || !blamed_.empty() || clock_.now() - began < long_step_ / 2) return;
+  blamed_ = operation;
+  const std::string_view topic =
+      role_->primary.broker().context().telemetry.history.last_topic(began);
+  if (!topic.empty()) blamed_ += fmt::format(", last for the topic '{}'", topic);
+}
+
 // Client events wait during a switchover. Everything waits once the standby has been asked to take
 // over.
 bool Runner::has_work() const {
   if (!role_ || retired_) return closures_.has_any() || batches_.has_any();
   const Switchover& switchover = role_->feed.switchover();
   if (switchover.has_offered_lead()) return false;
-  if (closures_.has_any()) return true;
+  if (closures_.has_any() || role_->primary.is_between_pages()) return true;
   if (role_->primary.waits_for_tables()) return false;
   return tick_is_due_ || (batches_.has_any() && !switchover.is_under_way());
 }
@@ -145,7 +163,7 @@ bool Runner::has_work() const {
 // turn.
 void Runner::serve_others(StepTimer& timer) {
   const auto until = std::chrono::steady_clock::now() + pause_;
-  while (io_.poll_one() > 0 && std::chrono::steady_clock::now() < until) timer.end_step();
+  while (io_.poll_one() > 0 && std::chrono::steady_clock::now() < until) end_step(timer);
   pause_ = {};
 }
 
@@ -163,22 +181,29 @@ void Runner::run_slice() {
   Primary& primary = role_->primary;
   const bool switches_over = role_->feed.switchover().is_under_way();
   const auto may_tick = [&primary] {
-    return !primary.broker().has_deferred() && !primary.waits_for_tables();
+    return !primary.broker().has_deferred() && !primary.is_between_pages() &&
+           !primary.waits_for_tables();
   };
   Instant now = clock_.now();
   slice_ = {};
-  if (primary.broker().has_deferred()) primary.tick(now);
+  if (primary.broker().has_deferred() || primary.is_between_pages()) primary.tick(now);
+  blame("continuing earlier work", now);
   if (!switches_over && !primary.waits_for_tables()) step_events(now);
+  blame("handling a client's packet", now);
   run_closures(now);
+  blame("a command or a periodic check", now);
   now = clock_.now();
   // Timers run behind the events that were drained together, which may prevent a timeout.
   const bool events_remain = batches_.has_drained() && !switches_over;
   if (!events_remain && may_tick() && primary.next_due() <= now) {
     slice_ = {};
     primary.tick(now);
+    blame("a timer, such as a will or an expiry", now);
     now = clock_.now();
   }
+  slice_ = {};
   finish_batch(now);
+  blame("writing the log and the tables", now);
   const auto took = std::chrono::steady_clock::now() - began;
   if (has_work() || took >= TimeSlice::kLength)
     pause_ = std::max<std::chrono::steady_clock::duration>(took, kPauseMin);
@@ -190,7 +215,7 @@ void Runner::step_events(Instant now) {
     batches_.drain();
     broker.context().ongoing.events_until = now;
   }
-  while (batches_.has_drained() && !broker.has_deferred()) {
+  while (batches_.has_drained() && !broker.has_deferred() && !role_->primary.is_between_pages()) {
     Batch& batch = batches_.drained[batches_.next];
     if (next_event_ == batch.events.size()) {
       batch = {};
@@ -215,7 +240,7 @@ void Runner::run_closures(Instant now) {
   if (!closures_.has_any()) return;
   if (!closures_.has_drained()) closures_.drain();
   slice_ = {};
-  while (closures_.has_drained()) {
+  while (closures_.has_drained() && !role_->primary.is_between_pages()) {
     std::exchange(closures_.drained[closures_.next++], {}).closure(role_->primary, now);
     if (slice_.is_over()) return;
   }
@@ -259,6 +284,8 @@ void Runner::finish_batch(Instant now) {
   Feed& feed = role_->feed;
   const auto [written, flushed] = progress_.take(feed.quorum().write_awaited());
   feed.local(written, flushed);
+  // A switchover takes a log that the standby has confirmed for the whole State.
+  if (feed.switchover().is_under_way()) primary.broker().finish_broadcasts(now, primary.effects());
   primary.set_frozen(feed.switchover().has_offered_lead());
   primary.set_syncing(feed.quorum().syncs_commits());
   log_accepted(now);
@@ -271,7 +298,8 @@ void Runner::finish_batch(Instant now) {
     feed.append(*record, now);
     committer_->append(std::move(*record), feed.quorum().needs_flush());
   }
-  feed.send_comparison();  // Everything is sealed here, so the State matches the log.
+  // Everything else is sealed here, so the State matches the log.
+  if (!primary.broker().is_broadcasting()) feed.send_comparison();
   if (feed.next_due() <= now) feed.tick(now);
   role_->replicate(now);
   commit();
@@ -318,6 +346,7 @@ void Runner::finish() {
     slice_ = {};
     role_->primary.tick(now);
   }
+  role_->primary.broker().finish_broadcasts(now, role_->primary.effects());
   if (auto record = role_->primary.seal(now, true)) {
     role_->feed.append(*record, now);
     committer_->append(std::move(*record), true);

@@ -29,6 +29,8 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include <asio/io_context.hpp>
@@ -39,6 +41,7 @@ namespace tandemq {
 class Runner {
  public:
   using Closure = std::function<void(Primary&, Instant)>;
+  using LongStep = std::function<void(Milliseconds took, const std::string& operation)>;
 
   // An owner of connections: a hub, or administration. Called on the core thread.
   struct Sink {
@@ -57,8 +60,9 @@ class Runner {
   };
 
   Runner(asio::io_context& io, const Clock& clock, ConnectionLog& log);
-  // Runs the io_context and the time slices, until the io_context is stopped.
-  void loop();
+  // Runs the io_context and the time slices, until the io_context is stopped. Reports each step
+  // that takes at least `long_step` of CPU time.
+  void loop(Milliseconds long_step = Milliseconds::max(), LongStep on_long_step = {});
   // Starts serving as the primary. Call it once.
   void lead(const Config& config, Role role);
   [[nodiscard]] bool leads() const { return role_.has_value(); }
@@ -128,6 +132,8 @@ class Runner {
 
   [[nodiscard]] bool has_work() const;
   void run_slice();
+  void end_step(StepTimer& timer);
+  void blame(std::string_view operation, Instant began);
   void serve_others(StepTimer& timer);
   void reject_pending();
   void step_events(Instant now);
@@ -157,6 +163,9 @@ class Runner {
   Backlog<Posted> closures_;
   bool tick_is_due_ = false;
   TimeSlice slice_;
+  Milliseconds long_step_ = Milliseconds::max();
+  LongStep on_long_step_;
+  std::string blamed_;  // The slow operation of this step, if any.
   // The time that other handlers may take before the next slice. Zero: the core is not busy.
   std::chrono::steady_clock::duration pause_{};
   std::vector<Sink> sinks_;

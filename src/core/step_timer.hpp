@@ -16,15 +16,16 @@ class StepTimer {
  public:
   explicit StepTimer(Histogram& long_step_ns) : long_step_ns_(long_step_ns) {}
 
-  // Call after each step. Records the CPU time of the step if that is 2 ms or more. The value may
-  // include up to 1 ms of the steps before it.
-  void end_step() {
+  // Call after each step. Returns the CPU time of the step, and records it if that is 2 ms or more.
+  // The value may include up to 1 ms of the steps before it, and is zero for most short steps.
+  Nanoseconds end_step() {
     const auto now = std::chrono::steady_clock::now();
-    if (now - read_at_ < kReadInterval) return;
+    if (now - read_at_ < kReadInterval) return {};
     read_at_ = now;
     const auto before = std::exchange(used_, cpu_time());
-    if (used_ - before >= kLongStep)
-      long_step_ns_.observe(static_cast<std::uint64_t>((used_ - before).count()));
+    const Nanoseconds took = used_ - before;
+    if (took >= kLongStep) long_step_ns_.observe(static_cast<std::uint64_t>(took.count()));
+    return took;
   }
 
   // Returns the CPU time that a thread has used; by default the calling one.

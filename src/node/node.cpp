@@ -24,6 +24,7 @@ constexpr Milliseconds kSteppedDownMax =
     30ms;  // How long it waits for clients after stepping down.
 constexpr Milliseconds kShutdownPollInterval = 20ms;
 constexpr Milliseconds kProbePoll = 2ms;
+constexpr Milliseconds kLongStepMin = 100ms;
 constexpr auto kPeriodicCheckInterval = 500ms;
 constexpr Milliseconds kClockStepMin = 1s;
 constexpr Milliseconds kFirstClientTimeout = 30s;  // Earlier clients have reconnected by then.
@@ -132,7 +133,8 @@ Result<void> Node::start(ExitTime exit_at) {
 bool Node::run() {
   data_.store->damage().set_listener(
       [log = log_](const std::string& text) { log->error("stored data are damaged: {}", text); });
-  runner_.loop();
+  runner_.loop(std::max(config_.failover.heartbeat_timeout / 5, kLongStepMin),
+               std::bind_front(&Node::note_long_step, this));
   admin_->set_accepting(false);
   server_->finish();
   const bool restarts = after_run_ == AfterRun::restart;
@@ -270,6 +272,19 @@ void Node::check_as_standby() {
   check_alerts(problems, now);
   // No primary is left to which the delay could lead the clients.
   if (exit_at_ && pair_->is_peer_dead()) exit_in_order();
+}
+
+// The step may cause a failover, which ends this run before a check could log the problem.
+void Node::note_long_step(Milliseconds took, const std::string& operation) {
+  const std::string time = fmt::format("{} ms", took.count());
+  if (took >= config_.failover.heartbeat_timeout)
+    log_->warn("one step took {}, because of {}", time, operation);
+  const auto record = [=, this](Problems& problems) {
+    problems.record({ProblemKind::long_step, config_.node_id, {}, time, operation}, clock_.now());
+  };
+  runner_.post([record](Primary& primary,
+                        Instant) { record(primary.broker().context().telemetry.notes.problems); },
+               [this, record] { record(data_.notes.problems); });
 }
 
 void Node::log_memory_pressure(Pressure pressure, std::uint64_t resident_bytes) const {

@@ -125,6 +125,7 @@ class Node {
   void run_periodic_checks();
   void check_as_primary(Primary& primary, std::uint64_t resident_bytes, Instant now);
   void check_as_standby();
+  void note_long_step(Milliseconds took, const std::string& operation);
   void log_memory_pressure(Pressure pressure, std::uint64_t resident_bytes) const;
   void take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now);
   void note_served(const BrokerContext& context, Instant now);

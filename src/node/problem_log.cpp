@@ -189,7 +189,8 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
 void expire_on_standby(Problems& problems, Instant now) {
   for (const ProblemKind kind :
        {ProblemKind::http_flood, ProblemKind::console_login, ProblemKind::port_blocked,
-        ProblemKind::vip_conflict, ProblemKind::standby_behind, ProblemKind::modes_differ})
+        ProblemKind::vip_conflict, ProblemKind::standby_behind, ProblemKind::modes_differ,
+        ProblemKind::long_step})
     for (const Problem& one : problems.open(kind))
       if (one.last + rule_of(kind).resolved_after <= now) problems.end(kind, one.subject);
 }

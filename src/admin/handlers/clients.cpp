@@ -6,6 +6,8 @@
 #include "diagnostics/inspect.hpp"
 #include "topic/name.hpp"
 
+#include <atomic>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -150,11 +152,16 @@ Result<Json> publish(const AdminContext& admin, const Json& arguments) {
   message.publisher = kOperatorPublisher;
   const auto expiry = arguments.find("expiry");
   const std::int64_t expiry_s = expiry == arguments.end() ? -1 : expiry->get<std::int64_t>();
-  const auto routed = change(admin, [message, expiry_s](Step& step) {
+  const auto of_broadcast = std::make_shared<std::atomic<Routed>>(Routed::broadcast);
+  auto routed = change(admin, [message, expiry_s, of_broadcast](Step& step) {
     Message own = message;
     if (expiry_s >= 0) own.expires_at = step.now + Seconds(expiry_s);
-    return publish_message(step, std::move(own));
+    const Result<Routed> result = publish_message(step, std::move(own));
+    if (result == Routed::broadcast)
+      after_broadcast(step, [=](Step&, Publication&, Routed last) { *of_broadcast = last; });
+    return result;
   });
+  if (routed == Routed::broadcast) routed = result_for_operator(*of_broadcast);
   if (!routed) return tl::unexpected(routed.error());
   switch (*routed) {
     case Routed::no_subscribers:
@@ -162,6 +169,7 @@ Result<Json> publish(const AdminContext& admin, const Json& arguments) {
     case Routed::partly_dropped:
       return failure("Published, but the queue of a receiver is full: see 'tandemqctl drops'.");
     case Routed::delivered:
+    case Routed::broadcast:
     case Routed::queue_full:
     case Routed::disk_full:
       break;

@@ -235,6 +235,35 @@ void restore_packet(mqtt::Publish& packet, Message& message) {
   packet.payload = std::move(message.payload);
 }
 
+// Acknowledges the packet, or refuses or parks it, depending on the result of route().
+void respond(Step& step, Connection& connection, mqtt::Publish& packet, CommitLevel level,
+             std::uint32_t digest, Publication& publication, Routed routed) {
+  if (routed == Routed::queue_full || routed == Routed::disk_full) {
+    step.gathers = false;
+    restore_packet(packet, *publication.message);
+    packet.retried = true;
+    return refuse_or_block(step, connection, std::move(packet), routed);
+  }
+  if (packet.qos == QoS::exactly_once) keep_packet_id(step, connection, packet.packet_id, digest);
+  // The code is optional (3.4.2.1, 3.5.2.1), and only PUBACK carries it.
+  const bool is_unmatched =
+      routed == Routed::no_subscribers && connection.is_v5() && packet.qos == QoS::at_least_once;
+  send_ack(step, connection, packet, level,
+           is_unmatched ? ReasonCode::no_matching_subscribers : ReasonCode::success, {});
+}
+
+[[gnu::noinline]] void respond_later(Step& step, Connection& connection, mqtt::Publish&& packet,
+                                     CommitLevel level, std::uint32_t digest) {
+  // A packet that is refused again has waited since its first attempt.
+  const Instant waits_since = packet.retried ? connection.waits_since : Instant::never();
+  after_broadcast(step, [&connection, packet = std::move(packet), level, digest, waits_since](
+                            Step& later, Publication& publication, Routed routed) mutable {
+    connection.waits_since = waits_since;
+    respond(later, connection, packet, level, digest, publication, routed);
+    if (!connection.blocked) connection.waits_since = Instant::never();
+  });
+}
+
 // Expects that the topic and payload of the packet have been moved into the publication.
 void route_and_acknowledge(Step& step, Connection& connection, mqtt::Publish& packet,
                            CommitLevel level, Publication& publication) {
@@ -245,19 +274,11 @@ void route_and_acknowledge(Step& step, Connection& connection, mqtt::Publish& pa
   message.awaits_commit = qos2 && step.state.session(connection.session)->persistent;
   publication.sender = &connection;
   step.gathers = may_gather(step, connection, message);
-  const Routed routed = route(step, publication);
-  if (routed == Routed::queue_full || routed == Routed::disk_full) {
-    step.gathers = false;
-    restore_packet(packet, message);
-    packet.retried = true;
-    return refuse_or_block(step, connection, std::move(packet), routed);
+  if (const Routed routed = route(step, publication); routed == Routed::broadcast) {
+    respond_later(step, connection, std::move(packet), level, digest);
+  } else {
+    respond(step, connection, packet, level, digest, publication, routed);
   }
-  if (qos2) keep_packet_id(step, connection, packet.packet_id, digest);
-  // The code is optional (3.4.2.1, 3.5.2.1), and only PUBACK carries it.
-  const bool is_unmatched =
-      routed == Routed::no_subscribers && connection.is_v5() && packet.qos == QoS::at_least_once;
-  send_ack(step, connection, packet, level,
-           is_unmatched ? ReasonCode::no_matching_subscribers : ReasonCode::success, {});
   step.gathers = false;
 }
 

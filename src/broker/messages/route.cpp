@@ -4,16 +4,14 @@
 #include "broker/bridging/site.hpp"
 #include "broker/bridging/site_retained.hpp"
 #include "broker/clients/will.hpp"
+#include "broker/messages/choose_targets.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/queue_room.hpp"
-#include "broker/messages/share.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "broker/telemetry/audit.hpp"
 #include "broker/telemetry/problem_notes.hpp"
-#include "topic/name.hpp"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 #include <vector>
 
@@ -32,173 +30,6 @@ void raise_qos(Step& step, Target& target, bool retain) {
   step.context.routing.qos_raised = true;
 }
 
-// Chooses the sessions whose subscriptions match.
-void choose_targets(Step& step, const Publication& publication) {
-  BrokerContext& context = step.context;
-  const Message& message = *publication.message;
-  const auto qos = static_cast<std::uint8_t>(message.qos);
-  context.routing.targets.clear();
-  context.routing.qos_raised = false;
-  step.state.subscriptions().match(message.topic, context.routing.matches);
-  for (const Subscription& subscription : context.routing.matches.direct) {
-    const bool own = subscription.session == publication.publisher;
-    if (own && subscription.options.no_local) continue;
-    context.routing.targets.add(subscription, qos);
-    if (!own) continue;
-    if (Connection* connection = context.clients.connections.of(subscription.session))
-      note_echo(step, *connection, message);
-  }
-  for (const Matches::Group& group : context.routing.matches.groups) {
-    const SharedChoice choice =
-        choose_member(step, group.key, *group.members, {&message, message.size(), message.qos});
-    const Subscription& taker = choice ? *choice.member : group.members->front();
-    Target& target = context.routing.targets.add_shared(taker, qos, group.key);
-    target.denied = !choice;
-    target.granted = choice && choice.availability != Availability::denied;
-  }
-  for (Target& target : context.routing.targets.list()) {
-    target.session = step.state.session(target.session_id);
-    target.connection = context.clients.connections.of(target.session_id);
-    if (target.session->bridge && target.qos == 0) raise_qos(step, target, message.retain);
-  }
-}
-
-// Uses the sessions that matched, and were allowed to read the topic, when the route was granted.
-void use_route_targets(Step& step, const FastRoute& route) {
-  step.context.routing.targets.clear();
-  step.context.routing.qos_raised = false;
-  for (const FastRoute::Receiver& receiver : route.receivers) {
-    Target& target = step.context.routing.targets.list().emplace_back();
-    target.session_id = receiver.session;
-    target.session = step.state.session(receiver.session);
-    target.connection = step.context.clients.connections.of(receiver.session);
-    target.qos = receiver.qos;
-    if (!receiver.subscription_ids.empty()) target.subscription_ids = receiver.subscription_ids;
-  }
-}
-
-// Limits the target to those of its subscriptions that the access rules grant.
-void narrow(Step& step, const Publication& publication, Target& target) {
-  if (target.share != 0) return;  // choose_member() has checked it.
-  const Session& session = *target.session;
-  const DeniedSubscriptions::Filters* denied = step.context.policy.denied.of(step, session);
-  if (denied == nullptr) return;
-  const Message& message = *publication.message;
-  const auto concerns = [&](const std::string& filter) {
-    return !is_shared(filter) && matches(filter, message.topic);
-  };
-  if (std::none_of(denied->begin(), denied->end(), concerns)) return;
-  Target left;
-  left.denied = true;
-  for (const std::string& filter : session.filters) {
-    if (!concerns(filter) || std::binary_search(denied->begin(), denied->end(), filter)) continue;
-    const Subscription& subscription = *step.state.subscriptions().find(filter, session.id);
-    if (subscription.options.no_local && session.id == publication.publisher) continue;
-    left.denied = false;
-    left.join(subscription, static_cast<std::uint8_t>(message.qos));
-  }
-  target.denied = left.denied;
-  target.qos = left.qos;
-  target.retain_as_published = left.retain_as_published;
-  target.subscription_ids = std::move(left.subscription_ids);
-}
-
-// A receiver that must not get the message. Its drop is recorded once the message is accepted,
-// because one that waits for room is routed again.
-struct Excluded {
-  const Session* session = nullptr;
-  DropReason reason{};
-  bool audited = false;
-};
-
-void exclude_unreadable(Step& step, const Publication& publication,
-                        std::vector<Excluded>& excluded) {
-  if (!step.context.policy.access->has_rules()) return;
-  const Message& message = *publication.message;
-  auto& targets = step.context.routing.targets.list();
-  for (Target& target : targets) narrow(step, publication, target);
-  std::erase_if(targets, [&](const Target& target) {
-    const Session& session = *target.session;
-    if (!target.denied && (target.granted || is_granted(step.context, session, target.connection,
-                                                        Action::receive, message.topic)))
-      return false;
-    excluded.push_back({&session, DropReason::not_authorized, !target.denied});
-    return true;
-  });
-}
-
-// The bridge of another tandemq would discard further copies, and MQTT 3 cannot tell them apart.
-// While a bridge is away, only the options of its subscriptions show what it is.
-bool wants_one_copy(const Target& target, const SubscriptionOptions& options) {
-  if (target.connection == nullptr) return options.no_local && options.retain_as_published;
-  return target.connection->is_tandemq_bridge || !target.connection->is_v5();
-}
-
-// [MQTT-3.3.4-5]: a copy for each Subscription Identifier, as Mosquitto sends them. One copy with
-// all identifiers is allowed, too, but Node-RED discards it (see findings/). The first copy keeps
-// the highest QoS [MQTT-3.3.4-2]. A queue with room for one copy takes all: they share their body.
-void split_by_identifier(Step& step, const Message& message) {
-  constexpr std::size_t kCopiesMax = 16;  // A client with more gets one copy with all identifiers.
-  auto& targets = step.context.routing.targets.list();
-  struct Split {
-    std::size_t first = 0;  // Its index in `targets`.
-    SubscriptionIds left;   // The identifiers that have no copy yet.
-  };
-  std::map<SessionId, Split> splits;
-  for (std::size_t i = 0; i < targets.size(); ++i) {
-    SubscriptionIds& ids = targets[i].subscription_ids;
-    if (ids.size() < 2 || ids.size() > kCopiesMax) continue;
-    splits[targets[i].session_id] = {i, std::exchange(ids, {})};
-    targets[i].retain_as_published = false;  // Each copy gets the flag from its own subscriptions.
-  }
-  if (splits.empty()) return;
-  std::vector<Subscription> matched;
-  for (const Subscription& one : step.context.routing.matches.direct)
-    if (one.identifier != 0 && splits.contains(one.session)) matched.push_back(one);
-  std::stable_sort(matched.begin(), matched.end(),
-                   [](const auto& a, const auto& b) { return a.options.qos > b.options.qos; });
-  for (const Subscription& one : matched) {
-    const auto split = splits.find(one.session);
-    if (split == splits.end() || std::erase(split->second.left, one.identifier) == 0) continue;
-    Target& first = targets[split->second.first];
-    if (first.subscription_ids.empty() || wants_one_copy(first, one.options)) {
-      first.join(one, static_cast<std::uint8_t>(message.qos));
-      continue;
-    }
-    Target copy;
-    copy.session_id = first.session_id;
-    copy.session = first.session;
-    copy.connection = first.connection;
-    copy.join(one, static_cast<std::uint8_t>(message.qos));
-    targets.push_back(std::move(copy));
-  }
-}
-
-// Excludes the targets whose Maximum Packet Size is too small [MQTT-3.1.2-24]. This happens before
-// the message has an id, because the log must not hold it for them.
-void exclude_too_large(Step& step, const Message& message, std::vector<Excluded>& excluded) {
-  std::erase_if(step.context.routing.targets.list(), [&](const Target& target) {
-    if (target.connection == nullptr ||
-        fits(*target.connection, message, static_cast<mqtt::QoS>(target.qos),
-             target.subscription_ids))
-      return false;
-    excluded.push_back({target.session, DropReason::packet_too_large});
-    return true;
-  });
-}
-
-void record_drops(Step& step, const Message& message, const std::vector<Excluded>& excluded) {
-  const MessageRef copy = std::make_shared<Message>(message);  // The message gets its id later.
-  constexpr std::size_t kDenialsMax = 16;  // More would only evict each other from `problems`.
-  std::size_t denials = 0;
-  for (const Excluded& one : excluded) {
-    if (one.audited) audit_receive_denied(step, *one.session, message.topic);
-    if (one.reason == DropReason::not_authorized && ++denials <= kDenialsMax)
-      note_denied(step, one.session->client_id, "receive", message.topic);
-    step.drop(one.reason, one.session->client_id, copy);
-  }
-}
-
 // QoS 0 is queued for an absent client only if mqtt.queue_qos0 is set.
 bool must_store(const BrokerContext& context, const Target& target) {
   return target.session->persistent && (target.qos > 0 || context.policy.config.mqtt.queue_qos0);
@@ -214,26 +45,6 @@ bool takes_queue_room(const BrokerContext& context, const Target& target) {
   if (sends_at_once(*target.session, target.connection, static_cast<mqtt::QoS>(target.qos)))
     return false;
   return target.qos > 0 || must_store(context, target);
-}
-
-// Makes room in full queues, and marks the targets that have none. Returns true if there are any.
-bool mark_full(Step& step, const Message& message) {
-  BrokerContext& context = step.context;
-  bool any = false;
-  if (is_only_forwarded(context, message)) return any;
-  std::size_t removals = kRemovedMax;
-  for (Target& target : context.routing.targets.list()) {
-    const Session& session = *target.session;
-    if (!takes_queue_room(context, target)) continue;
-    context.telemetry.queue_levels.note(session, queue_limits(context, session), message.size());
-    if (!is_full(context, session, message.size())) continue;
-    // A site that cannot be reached must not stop the clients of this one.
-    const bool drops_oldest = session.bridge || context.policy.queue_full.of_topic(message.topic) ==
-                                                    QueueFull::drop_oldest;
-    target.full = !make_room(step, session, message.size(), drops_oldest, removals);
-    any = any || target.full;
-  }
-  return any;
 }
 
 bool needs_log(Step& step, const Message& message, bool retains) {
@@ -256,23 +67,6 @@ void keep_retained(Step& step, const Message& message) {
   } else if (message.qos != mqtt::QoS::at_most_once) {
     step.wait_for_log();  // A message of QoS 0 may have removed it, in a record that is not synced.
   }
-}
-
-void assign_targets(Step& step, const MessageRef& message, const Publication& publication) {
-  step.begin_routing(*message, publication.publisher, publication.packet_id, publication.dup);
-  for (Target& target : step.context.routing.targets.list()) {
-    if (target.full) {
-      step.drop(DropReason::queue_full, target.session->client_id, message);
-      continue;
-    }
-    if (target.supersedes) supersede_retained(step, *target.session, *message);
-    // [MQTT-3.3.1-12] without Retain As Published the flag is cleared.
-    const bool retain = target.retain_as_published && message->retain;
-    assign(step, *target.session, target.connection, message,
-           {static_cast<mqtt::QoS>(target.qos), retain, target.share,
-            std::move(target.subscription_ids)});
-  }
-  step.end_routing();
 }
 
 // The broker must see each of these messages, so they get no route.
@@ -310,58 +104,258 @@ void meter_message(Step& step, const Publication& publication, std::size_t recei
 
 }  // namespace
 
-Routed route(Step& step, Publication& publication) {
-  const bool is_known = publication.route != nullptr;
-  if (is_known) {
-    use_route_targets(step, *publication.route);
-  } else {
-    choose_targets(step, publication);
-  }
-  const std::vector<Target>& targets = step.context.routing.targets.list();
-  Message& taken = *publication.message;
-  std::vector<Excluded> excluded;
-  if (!is_known) exclude_unreadable(step, publication, excluded);
-  const bool matched = !targets.empty();
-  if (!is_known && publication.publisher != SessionId::none)
-    step.context.telemetry.unmatched.note(taken.topic, matched);
-  if (!is_known && step.context.routing.matches.direct.size() > 1) split_by_identifier(step, taken);
-  exclude_too_large(step, taken, excluded);
-  if (publication.ring_entry != nullptr)
-    for (const Session* bridge : withhold_from_rings(step, taken, *publication.ring_entry))
-      excluded.push_back({bridge, DropReason::bridge_loop});
-  if (publication.busy_publisher != nullptr)
-    grant_route(
-        step, *publication.busy_publisher, taken,
-        excluded.empty() && !is_sparkplug_event(taken.topic) &&
-            (taken.qos != mqtt::QoS::at_most_once || is_only_forwarded(step.context, taken)));
-  const bool retains = taken.retain && !is_outdated(step, taken, publication.publisher);
-  // Before mark_full(), which may drop messages to make room. A will was accepted earlier.
-  if (step.context.backpressure.disk_low && !taken.is_will() && needs_log(step, taken, retains))
-    return Routed::disk_full;
-  const bool full = mark_full(step, taken);
-  if (full && publication.may_wait) {
-    const QueueFull policy = step.context.policy.queue_full.of_topic(taken.topic);
-    if (policy == QueueFull::reject || policy == QueueFull::block) return Routed::queue_full;
+// Takes one message through the stages of routing. Each stage visits all targets. If the message is
+// a broadcast, a stage stops when the time slice is over, and the next run() resumes there.
+class MessageRouter {
+ public:
+  MessageRouter(Step& step, Publication& publication, bool is_broadcast)
+      : step_(step),
+        context_(step.context),
+        publication_(publication),
+        taken_(*publication.message),
+        targets_(step.context.routing.targets.list()),
+        is_broadcast_(is_broadcast) {}
+
+  // Returns Routed::broadcast if it has stopped early. The targets must have been chosen.
+  Routed run() {
+    switch (stage_) {
+      case Stage::admit:
+        if (publication_.route == nullptr && !visit(targets_, &MessageRouter::admit)) break;
+        split();
+        stage_ = Stage::measure;
+        [[fallthrough]];
+      case Stage::measure:
+        if (!visit(targets_, &MessageRouter::measure)) break;
+        settle_targets();
+        // Before make_room(), which may drop messages. A will was accepted earlier.
+        if (context_.backpressure.disk_low && !taken_.is_will() &&
+            needs_log(step_, taken_, retains_))
+          return Routed::disk_full;
+        stage_ = Stage::make_room;
+        [[fallthrough]];
+      case Stage::make_room:
+        if (!is_only_forwarded(context_, taken_) && !visit(targets_, &MessageRouter::mark_full))
+          break;
+        if (is_refused()) return Routed::queue_full;
+        stage_ = Stage::drop;
+        [[fallthrough]];
+      case Stage::drop:
+        if (!visit(excluded_, &MessageRouter::record_drop)) break;
+        store();
+        stage_ = Stage::assign;
+        [[fallthrough]];
+      case Stage::assign:
+        if (visit(targets_, &MessageRouter::assign_target)) return finish();
+    }
+    return Routed::broadcast;
   }
 
-  if (!excluded.empty()) record_drops(step, taken, excluded);
-  if (step.context.telemetry.topic_meter.active(step.now))
-    meter_message(step, publication, targets.size());
-  const bool logged = needs_log(step, taken, retains);
-  if (logged) taken.id = step.state.next_message_id();
-  if (retains) outdate_retained(step, taken);
-  const bool is_new_value = retains && !taken.is_will() && !is_echo(step, publication);
-  const MessageRef message = std::move(publication.message);
-  if (message->id != MessageId::none) step.apply(MessageStored{message});
-  if (retains) keep_retained(step, *message);
-  if (publication.site_digest && (message->retain || reaches_any(step.context)))
-    remember_site_message(step, *publication.site_digest, *message, publication.publisher);
-  if (!step.context.sites.own.empty()) note_departure(step, *message, publication.publisher);
-  assign_targets(step, message, publication);
-  if (is_new_value) drop_waiting_retained(step, message->topic);
-  if (may_be_sparkplug(message->topic) && !publication.is_repeated_death)
-    note_sparkplug_message(step, publication.sender, *message);
-  return full ? Routed::partly_dropped : matched ? Routed::delivered : Routed::no_subscribers;
+ private:
+  enum class Stage : std::uint8_t { admit, measure, make_room, drop, assign };
+
+  // A receiver that must not get the message. Its drop is recorded once the message is accepted,
+  // because one that waits for room is routed again.
+  struct Excluded {
+    const Session* session = nullptr;
+    DropReason reason{};
+    bool audited = false;
+  };
+
+  // Returns false if the time slice has ended before the last item.
+  template <class Item>
+  [[gnu::always_inline]] bool visit(std::vector<Item>& items,
+                                    void (MessageRouter::*action)(Item&)) {
+    while (next_ < items.size()) {
+      (this->*action)(items[next_++]);
+      if (is_broadcast_ && context_.ongoing.slice_is_over()) return false;
+    }
+    next_ = 0;
+    return true;
+  }
+
+  void exclude(Target& target, DropReason reason, bool audited = false) {
+    excluded_.push_back({std::exchange(target.session, nullptr), reason, audited});
+  }
+  void remove_excluded() {
+    if (excluded_.empty()) return;
+    std::erase_if(targets_, [](const Target& target) { return target.session == nullptr; });
+  }
+
+  // Finds the session and its connection, and applies the access rules.
+  void admit(Target& target) {
+    target.session = step_.state.session(target.session_id);
+    target.connection = context_.clients.connections.of(target.session_id);
+    if (target.session->bridge && target.qos == 0) raise_qos(step_, target, taken_.retain);
+    if (!context_.policy.access->has_rules()) return;
+    narrow(step_, publication_, target);
+    if (target.denied ||
+        !(target.granted ||
+          is_granted(context_, *target.session, target.connection, Action::receive, taken_.topic)))
+      exclude(target, DropReason::not_authorized, !target.denied);
+  }
+
+  void split() {
+    remove_excluded();
+    matched_ = !targets_.empty();
+    if (publication_.route != nullptr) return;
+    if (publication_.publisher != SessionId::none)
+      context_.telemetry.unmatched.note(taken_.topic, matched_);
+    if (context_.routing.matches.direct.size() > 1) split_by_identifier(step_, taken_);
+  }
+
+  // Excludes a target whose Maximum Packet Size is too small [MQTT-3.1.2-24]. This happens before
+  // the message has an id, because the log must not hold it for that target.
+  void measure(Target& target) {
+    if (target.connection != nullptr &&
+        !fits(*target.connection, taken_, static_cast<mqtt::QoS>(target.qos),
+              target.subscription_ids))
+      exclude(target, DropReason::packet_too_large);
+  }
+
+  void settle_targets() {
+    remove_excluded();
+    if (publication_.ring_entry != nullptr)
+      for (const Session* bridge : withhold_from_rings(step_, taken_, *publication_.ring_entry))
+        excluded_.push_back({bridge, DropReason::bridge_loop});
+    if (publication_.busy_publisher != nullptr)
+      grant_route(
+          step_, *publication_.busy_publisher, taken_,
+          excluded_.empty() && !is_sparkplug_event(taken_.topic) &&
+              (taken_.qos != mqtt::QoS::at_most_once || is_only_forwarded(context_, taken_)));
+    retains_ = taken_.retain && !is_outdated(step_, taken_, publication_.publisher);
+  }
+
+  // Makes room in a full queue, and marks the target if there is none.
+  void mark_full(Target& target) {
+    if (!takes_queue_room(context_, target)) return;
+    const Session& session = *target.session;
+    context_.telemetry.queue_levels.note(session, queue_limits(context_, session), taken_.size());
+    if (!is_full(context_, session, taken_.size())) return;
+    // A site that cannot be reached must not stop the clients of this one.
+    const bool drops_oldest = session.bridge || full_policy() == QueueFull::drop_oldest;
+    target.full = !make_room(step_, session, taken_.size(), drops_oldest, removals_);
+    full_ = full_ || target.full;
+  }
+  [[nodiscard]] QueueFull full_policy() const {
+    return context_.policy.queue_full.of_topic(taken_.topic);
+  }
+  [[nodiscard]] bool is_refused() const {
+    return full_ && publication_.may_wait &&
+           (full_policy() == QueueFull::reject || full_policy() == QueueFull::block);
+  }
+
+  void record_drop(Excluded& one) {
+    constexpr std::size_t kDenialsMax = 16;  // More would only evict each other from `problems`.
+    if (!message_) message_ = std::make_shared<Message>(taken_);  // `taken_` gets its id later.
+    if (one.audited) audit_receive_denied(step_, *one.session, taken_.topic);
+    if (one.reason == DropReason::not_authorized && ++denials_ <= kDenialsMax)
+      note_denied(step_, one.session->client_id, "receive", taken_.topic);
+    step_.drop(one.reason, one.session->client_id, message_);
+  }
+
+  void store() {
+    if (context_.telemetry.topic_meter.active(step_.now))
+      meter_message(step_, publication_, targets_.size());
+    if (needs_log(step_, taken_, retains_)) taken_.id = step_.state.next_message_id();
+    if (retains_) outdate_retained(step_, taken_);
+    is_new_value_ = retains_ && !taken_.is_will() && !is_echo(step_, publication_);
+    message_ = std::move(publication_.message);
+    if (taken_.id != MessageId::none) step_.apply(MessageStored{message_});
+    if (retains_) keep_retained(step_, taken_);
+    if (publication_.site_digest && (taken_.retain || reaches_any(context_)))
+      remember_site_message(step_, *publication_.site_digest, taken_, publication_.publisher);
+    if (!context_.sites.own.empty()) note_departure(step_, taken_, publication_.publisher);
+    step_.begin_routing(taken_, publication_.publisher, publication_.packet_id, publication_.dup);
+  }
+
+  void assign_target(Target& target) {
+    if (target.full) return step_.drop(DropReason::queue_full, target.session->client_id, message_);
+    if (target.supersedes) supersede_retained(step_, *target.session, taken_);
+    // [MQTT-3.3.1-12] without Retain As Published the flag is cleared.
+    const bool retain = target.retain_as_published && taken_.retain;
+    assign(step_, *target.session, target.connection, message_,
+           {static_cast<mqtt::QoS>(target.qos), retain, target.share,
+            std::move(target.subscription_ids)});
+  }
+
+  Routed finish() {
+    step_.end_routing();
+    if (is_new_value_) drop_waiting_retained(step_, taken_.topic);
+    if (may_be_sparkplug(taken_.topic) && !publication_.is_repeated_death)
+      note_sparkplug_message(step_, publication_.sender, taken_);
+    return full_ ? Routed::partly_dropped : matched_ ? Routed::delivered : Routed::no_subscribers;
+  }
+
+  Step& step_;
+  BrokerContext& context_;
+  Publication& publication_;
+  Message& taken_;
+  std::vector<Target>& targets_;
+  std::vector<Excluded> excluded_;
+  MessageRef message_;    // A copy for the drops, and from store() on the message itself.
+  std::size_t next_ = 0;  // The item at which the stage resumes.
+  std::size_t removals_ = kRemovedMax;
+  std::size_t denials_ = 0;
+  Stage stage_ = Stage::admit;
+  const bool is_broadcast_;
+  bool matched_ = false;
+  bool retains_ = false;
+  bool full_ = false;
+  bool is_new_value_ = false;
+};
+
+struct Broadcast {
+  Step step;  // A copy, so that later outputs wait for what the original has recorded.
+  Publication publication;
+  AfterBroadcast then{};
+  std::optional<MessageRouter> router{};  // Set at the first page.
+};
+
+Routed route(Step& step, Publication& publication) {
+  OngoingWork& ongoing = step.context.ongoing;
+  if (const FastRoute* const known = publication.route;
+      known != nullptr && known->receivers.size() <= ongoing.broadcast_subscriptions) {
+    use_route_targets(step, *known);
+    return MessageRouter(step, publication, false).run();
+  }
+  publication.route = nullptr;
+  Matches& matches = step.context.routing.matches;
+  if (ongoing.broadcasts.empty()) {  // No message overtakes a broadcast.
+    step.state.subscriptions().match(publication.message->topic, matches);
+    if (matches.direct.size() <= ongoing.broadcast_subscriptions || !ongoing.slice_is_over) {
+      choose_targets(step, publication);
+      return MessageRouter(step, publication, false).run();
+    }
+  }
+  ongoing.broadcasts.push_back(
+      std::make_shared<Broadcast>(Broadcast{step, std::move(publication)}));
+  return Routed::broadcast;
+}
+
+void after_broadcast(Step& step, AfterBroadcast then) {
+  step.context.ongoing.broadcasts.back()->then = std::move(then);
+}
+
+bool continue_broadcast(BrokerContext& context) {
+  const std::shared_ptr<Broadcast> broadcast = context.ongoing.broadcasts.front();
+  Step& step = broadcast->step;
+  Publication& publication = broadcast->publication;
+  if (!broadcast->router) {
+    // The rest of the step may have changed the subscriptions.
+    step.state.subscriptions().match(publication.message->topic, context.routing.matches);
+    choose_targets(step, publication);
+    broadcast->router.emplace(step, publication, true);
+  }
+  const Routed routed = broadcast->router->run();
+  if (routed == Routed::broadcast) return false;
+  context.ongoing.broadcasts.pop_front();
+  if (broadcast->then) {
+    broadcast->then(step, publication, routed);
+  } else if (routed == Routed::disk_full) {
+    step.note_drop(DropReason::disk_full, 1, publication.message->client_id(),
+                   publication.message->topic);
+  }
+  return true;
 }
 
 }  // namespace tandemq

@@ -6,10 +6,15 @@
 // route() takes a message to its subscribers, its shared groups and the retained message of its
 // topic. It decides once for the whole message, so that the publisher gets one accurate
 // acknowledgement.
+//
+// A message with thousands of receivers is a broadcast. It is routed in pages, by the ticks that
+// follow its step. Nothing else changes the State meanwhile, and the record is sealed only after
+// the last page. So no message overtakes it, and after a failover all receivers have it or none.
 #pragma once
 
 #include "broker/step.hpp"
 
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -39,10 +44,18 @@ enum class Routed : std::uint8_t {
   disk_full,       // The disk has no room. The message was neither stored nor delivered.
   queue_full,      // The same for a full queue with the policy reject or block.
   partly_dropped,  // The receivers with room have it, and a drop was counted for each other one.
+  broadcast,       // The result is not known yet; see after_broadcast().
 };
 
 // Stores the message if necessary, and sends or queues it for all its receivers. Moves it out of
 // the publication, unless the result is queue_full or disk_full.
 Routed route(Step& step, Publication& publication);
+
+using AfterBroadcast = std::function<void(Step&, Publication&, Routed)>;
+// Sets the function that gets the result, if route() has just returned Routed::broadcast. No
+// connection is removed before it is called. Without one, a refused message is counted as a drop.
+void after_broadcast(Step& step, AfterBroadcast then);
+// Routes the oldest broadcast until the time slice is over. Returns true if it is complete.
+bool continue_broadcast(BrokerContext& context);
 
 }  // namespace tandemq

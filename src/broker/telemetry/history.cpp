@@ -101,6 +101,12 @@ std::uint64_t History::size() const {
   return std::min(appended_, mask_ + 1);
 }
 
+std::string_view History::last_topic(Instant since) const {
+  if (empty()) return {};
+  const HistoryEvent& event = events_[(appended_ - 1) & mask_];
+  return event.at >= since && event.kind > HistoryKind::ended ? text_at(event.text) : "";
+}
+
 std::string_view History::text_at(HistoryText place) const {
   const std::uint64_t at = static_cast<std::uint64_t>(place) >> kTextBits;
   const std::size_t size = static_cast<std::uint64_t>(place) & kTextMax;

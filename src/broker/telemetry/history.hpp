@@ -118,6 +118,8 @@ class History {
   HistoryText put_text(std::string_view text);
   // Returns the event appended last.
   [[nodiscard]] HistoryEvent& last() { return events_[(appended_ - 1) & mask_]; }
+  // Returns the topic or filter of the newest event, unless that is older than `since` or has none.
+  [[nodiscard]] std::string_view last_topic(Instant since) const;
   [[nodiscard]] bool empty() const { return size() == 0; }
 
   // Returns a cursor at the newest event. `session` is the client's current session.

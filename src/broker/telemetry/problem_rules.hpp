@@ -38,6 +38,7 @@ enum class ProblemKind : std::uint8_t {
   no_backup,              // A node whose scheduled backup has failed or is overdue.
   two_primary_sites,      // A node that is primary at another site.
   slow_commit,            // A node.
+  long_step,              // A node.
   queue_full,             // The client that does not fetch its messages.
   bridge_down,            // The client id of a bridge of this broker.
   bridge_session_lost,    // The same.

@@ -1,0 +1,89 @@
+"""One message for thousands of sessions, on a pair with the default timeouts."""
+
+import collections
+import json
+import random
+import subprocess
+import time
+
+import pytest
+
+from support import wire
+from support.broadcasts import TOPIC, device, import_sessions
+from support.ctl import ctl_of
+from support.pair import as_shipped
+from support.paths import CTL
+from support.scale import scaled, seed
+from support.sessions import keep
+
+pytestmark = pytest.mark.scaled
+SESSIONS, BROADCASTS, FAILOVERS = scaled((5_000, 20, 2), (50_000, 200, 10))
+
+
+def start_fleet(pair, *options, **how):
+    one = pair(*options, mode="flushed", **how)
+    import_sessions(one.primary, SESSIONS, qos=2)
+    one.await_equal()
+    return one
+
+
+def sender_of(one):
+    return one.connected(client_id="sender", **keep(wire.V5))
+
+
+def expect_each_message_once_in_order(one):
+    payloads, counts = {}, collections.Counter()
+    with subprocess.Popen([CTL, f"--socket={one.primary.directory / 'admin.sock'}", "export"],
+                          stdout=subprocess.PIPE) as export:
+        for line in map(json.loads, export.stdout):
+            if line["type"] == "message":
+                payloads[line["id"]] = int(line["payload"])
+            elif line["type"] == "queued":
+                assert payloads[line["message"]] == counts[line["client"]], line
+                counts[line["client"]] += 1
+    assert export.returncode == 0
+    assert counts == {device(number): BROADCASTS for number in range(SESSIONS)}
+    for name in (device(0), device(SESSIONS - 1)):
+        with one.connected(client_id=name, **keep(wire.V5)) as client:
+            for number in range(BROADCASTS):
+                client.take(b"%d" % number)
+    ctl_of(one.primary).text("verify")
+
+
+def test_broadcasts_cause_no_failover(pair):
+    one = start_fleet(pair, policy="heartbeat", timing=as_shipped)
+    term = one.primary.status()["term"]
+    with sender_of(one) as sender:
+        for number in range(BROADCASTS):
+            assert sender.publish(TOPIC, b"%d" % number, qos=2).reason == 0
+    assert one.primary.leads() and one.primary.status()["term"] == term, one.text()
+    expect_each_message_once_in_order(one)
+
+
+def test_a_failover_during_a_broadcast_loses_and_doubles_nothing(pair):
+    """Each kill comes at a random moment between the PUBLISH and its PUBREC."""
+    one, generator = start_fleet(pair, policy="heartbeat", timing=as_shipped), random.Random(seed())
+    interrupted = generator.sample(range(1, BROADCASTS), FAILOVERS)
+    sender, took_s = sender_of(one), 0
+    for number in range(BROADCASTS):
+        if number in interrupted:
+            one.await_sync()
+            sender.send(wire.publish(TOPIC, b"%d" % number, qos=2))
+            time.sleep(generator.uniform(0, took_s))
+            one.kill()
+            sender.drop()
+            one.launch()
+            sender = sender_of(one)
+        began = time.monotonic()
+        assert sender.publish(TOPIC, b"%d" % number, qos=2, dup=number in interrupted).reason == 0
+        took_s = time.monotonic() - began
+    sender.drop()
+    one.await_equal()
+    expect_each_message_once_in_order(one)
+
+
+def test_an_operator_learns_that_a_full_queue_has_refused_a_broadcast(pair):
+    one = start_fleet(pair, "--limits.max_queued_messages=1", "--limits.queue_full=reject")
+    words = ("publish", TOPIC, "x", "--qos=1")
+    assert "matching subscribers" in ctl_of(one.primary).text(*words)
+    assert "nothing was published" in ctl_of(one.primary).refused(*words)
