@@ -51,6 +51,11 @@ void VirtualIp::on_role_changed(Role role) {
   bid(served);
 }
 
+// The role change that follows writes the file again, and reports an error.
+void VirtualIp::on_term_begun() {
+  if (files_) static_cast<void>(files_->set_role(true));
+}
+
 void VirtualIp::release(bool heir) {
   const bool served = bid_.serves();
   bid_.stop(heir);

@@ -45,6 +45,9 @@ class VirtualIp {
   // Rewrites keepalived's role file and claim file for this node's new `role`. If the node starts
   // or stops serving clients, also runs vip.command `take` or `release`.
   void on_role_changed(Role role);
+  // Writes 1 to the role file ahead of the next role change. Call it when the listeners are open
+  // and the term is stored: keepalived's wait of 100 ms then overlaps the rest of the promotion.
+  void on_term_begun();
   // Writes keepalived's role file again, unchanged. Call it only after open() has succeeded.
   Result<void> write_role() { return files_->set_role(bid_.may_hold()); }
   // Checks whether this machine has the virtual IP and a carrier, and logs a lasting mismatch with

@@ -385,6 +385,7 @@ Result<PairService::LeadPosition> PairService::begin_term() {
   links_.receiver().stop();
   const Result<Term> term = controller_.begin_term();
   if (!term) return tl::unexpected(term.error());
+  if (!vip_released_) virtual_ip_->on_term_begun();
   Standby& standby = links_.receiver().standby();
   if (const auto changes = standby.finish_tables()) {
     node_.data.store->write_tables(*changes);

@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t kWaitingLinksMax = 8;
 constexpr Milliseconds kDialInterval = 250ms;
-constexpr Milliseconds kDialSoon = 5ms;
+constexpr Milliseconds kDialSoon = 1ms;
 constexpr Milliseconds kDialTimeout = 3s;      // The next address is tried after this.
 constexpr std::uint64_t kPeersPerSecond = 50;  // The peer dials four times a second.
 constexpr std::uint64_t kUnlistedPerSecond = 2;
