@@ -221,7 +221,7 @@ Switchover::Phase Feed::switchover_phase() const {
   const bool is_drained = switchover_.phase() == Switchover::Phase::draining &&
                           stream_.phase() == Phase::streaming && quorum_.in_sync() &&
                           stream_.acknowledged().received == log_.end().lsn && is_settled &&
-                          link_.promised_at() >= switchover_.began_at();
+                          !is_record_open_ && link_.promised_at() >= switchover_.began_at();
   return is_drained ? Switchover::Phase::drained : switchover_.phase();
 }
 

@@ -54,6 +54,8 @@ class Feed {
   // Sets the records that acknowledgements to clients are waiting for, at each commit level. Call
   // it before append().
   void await(const Awaited& awaited) { quorum_.await(awaited); }
+  // Sets whether the State has changes that cannot be sealed yet. A switchover waits for them.
+  void set_record_open(bool open) { is_record_open_ = open; }
   // Stops committing further records before this node gives up the lead, unless it leads alone.
   void end() { quorum_.stop_leading(); }
 
@@ -178,6 +180,7 @@ class Feed {
   NextMessageIds next_message_ids_;
   std::optional<Term> superseded_by_;
   bool standby_leaves_ = false;
+  bool is_record_open_ = false;
   bool has_acknowledged_ = false;
   Instant lost_since_;  // Status::silent_since
   // The time since which this node's own disk has kept up. Never: it is late now.

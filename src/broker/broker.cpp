@@ -114,6 +114,7 @@ void publish_dead_letter(Step& step, DropReason reason, const Message& dropped) 
   Message& message = *publication.message;
   if (message.id != MessageId::none) message.awaits_commit = message.qos == mqtt::QoS::exactly_once;
   message.id = MessageId::none;
+  message.publisher = dropped.client_id();  // The dead letter of a will is no will.
   message.retain = false;
   message.expires_at = Instant::never();
   message.topic = fmt::format("{}/{}/{}", step.context.policy.config.mqtt.dead_letter_topic,

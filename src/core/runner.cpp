@@ -186,9 +186,11 @@ void Runner::run_slice() {
   };
   Instant now = clock_.now();
   slice_ = {};
+  // A broadcast is sealed, and closures get their turn, before an event can begin the next one.
+  const bool takes_events = !switches_over && !primary.broker().is_broadcasting();
   if (primary.broker().has_deferred() || primary.is_between_pages()) primary.tick(now);
   blame("continuing earlier work", now);
-  if (!switches_over && !primary.waits_for_tables()) step_events(now);
+  if (takes_events && !primary.waits_for_tables()) step_events(now);
   blame("handling a client's packet", now);
   run_closures(now);
   blame("a command or a periodic check", now);
@@ -284,8 +286,6 @@ void Runner::finish_batch(Instant now) {
   Feed& feed = role_->feed;
   const auto [written, flushed] = progress_.take(feed.quorum().write_awaited());
   feed.local(written, flushed);
-  // A switchover takes a log that the standby has confirmed for the whole State.
-  if (feed.switchover().is_under_way()) primary.broker().finish_broadcasts(now, primary.effects());
   primary.set_frozen(feed.switchover().has_offered_lead());
   primary.set_syncing(feed.quorum().syncs_commits());
   log_accepted(now);
@@ -293,13 +293,14 @@ void Runner::finish_batch(Instant now) {
   auto record =
       primary.seal(now, feed.comparison().wants_part() || feed.switchover().is_under_way());
   if (primary.gate().held_count() > held_before) commit_timer_.held(primary.position().lsn);
+  const bool is_record_open = primary.broker().is_broadcasting();
+  feed.set_record_open(is_record_open);
   feed.await(primary.awaited());
   if (record) {
     feed.append(*record, now);
     committer_->append(std::move(*record), feed.quorum().needs_flush());
   }
-  // Everything else is sealed here, so the State matches the log.
-  if (!primary.broker().is_broadcasting()) feed.send_comparison();
+  if (!is_record_open) feed.send_comparison();  // The State matches the log.
   if (feed.next_due() <= now) feed.tick(now);
   role_->replicate(now);
   commit();
@@ -307,7 +308,8 @@ void Runner::finish_batch(Instant now) {
   if (auto request = primary.take_body_request()) body_reader_->read(std::move(*request));
   for (LoginToCheck& check : primary.take_login_checks()) role_->check_login(std::move(check));
   for (Outputs& outputs : primary.take_outputs()) execute(std::move(outputs));
-  if (has_unreported_events_) report_processed_events();
+  // The fast path takes this report to mean that the publisher's next messages may follow.
+  if (has_unreported_events_ && !is_record_open) report_processed_events();
   tick_is_due_ = primary.next_due() <= now;
   set_timer(now);
 }
@@ -340,13 +342,12 @@ void Runner::finish() {
   const Instant now = clock_.now();
   const bool frozen = role_->feed.switchover().has_offered_lead();
   role_->primary.set_frozen(frozen);
+  role_->primary.broker().finish_broadcasts(now, role_->primary.effects());
+  role_->primary.broker().context().ongoing.slice_is_over = nullptr;  // No further one begins.
   // Deferred work includes dead letters, whose messages are already dropped.
   while (!frozen && role_->primary.broker().has_deferred() &&
-         role_->primary.effects().record.size() < kRecordBytes) {
-    slice_ = {};
+         role_->primary.effects().record.size() < kRecordBytes)
     role_->primary.tick(now);
-  }
-  role_->primary.broker().finish_broadcasts(now, role_->primary.effects());
   if (auto record = role_->primary.seal(now, true)) {
     role_->feed.append(*record, now);
     committer_->append(std::move(*record), true);

@@ -45,9 +45,15 @@ Hello Standby::connected(Hello hello, Instant now) {
 }
 
 void Standby::disconnected() {
-  phase_ = Phase::absent;
-  waiting_.clear();  // They were not acknowledged, like frames that are still in the network.
   if (replay_.is_applying() && !replay_.resume()) wants_snapshot_ = true;
+  // In async mode, clients may have been promised the records that are still waiting.
+  for (Frame& frame : std::exchange(waiting_, {})) {
+    auto* const records = std::get_if<Records>(&frame);
+    if (records == nullptr || phase_ != Phase::following || wants_snapshot_) continue;
+    materialiser_.continue_collecting();
+    wants_snapshot_ = !replay_.receive(std::move(*records));
+  }
+  phase_ = Phase::absent;
   frames_.clear();
 }
 

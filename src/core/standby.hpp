@@ -63,8 +63,8 @@ class Standby {
   // and log position filled in. If `hello` already asks for a snapshot, it keeps its own position,
   // which describes a damaged store.
   [[nodiscard]] Hello connected(Hello hello, Instant now);
-  // Ends the link after the primary or the network has closed it. A record that is half applied is
-  // completed, so take_records() may have more.
+  // Ends the link after the primary or the network has closed it. The records that have arrived
+  // are applied at once, so take_records() may have more.
   void disconnected();
   // Ends the link for a reason of this node's own. The silence that follows says nothing about the
   // primary, so this node is no longer in sync.

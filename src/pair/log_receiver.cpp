@@ -155,6 +155,7 @@ void LogReceiver::decline(const std::string& reason) {
 
 PeerConnector::Link LogReceiver::release_link() {
   standby_.disconnected();
+  append_records();
   PeerConnector::Link link = std::exchange(link_, nullptr);
   if (link) link->set_handlers({[] {}, [](Frame&&) {}, [](const std::string&, bool) {}});
   return link;

@@ -79,7 +79,8 @@ std::string OtherSites::poll_handover(bool is_stopping) {
       handover_->on_update(one.first, one.second, now);
   });
   node_.runner.run([&](Primary& primary, Instant now) {
-    handover_->poll({now, primary.position(), feed_->quorum().is_settled(), is_stopping});
+    const bool is_settled = feed_->quorum().is_settled() && !primary.broker().is_broadcasting();
+    handover_->poll({now, primary.position(), is_settled, is_stopping});
   });
   SiteHandover::Output output = handover_->take_output();
   for (const std::string& text : output.warnings) node_.log->warn("switchover: {}", text);

@@ -64,12 +64,12 @@ TEST_CASE("a half-applied record is not logged, and later frames wait for it, ex
   CHECK(lab.standby->in_sync());
 }
 
-TEST_CASE("a standby that loses its link completes the half-applied record") {
+TEST_CASE("a standby that loses its link applies all records that have arrived") {
   PagedStandby lab;
   lab.take(lab.log.frame(8, 8));
   lab.standby->disconnected();
-  CHECK(lab.standby->end() == lab.log.position(7));
-  CHECK(lab.standby->take_records().size() == 1);
+  CHECK(lab.standby->end() == lab.log.position(8));
+  CHECK(lab.standby->take_records().size() == 2);
   CHECK(lab.state.session_count() == lab.log.state.session_count());
 }
 

@@ -114,7 +114,7 @@ bool publish_replayed(Step& step, const ReplayedMessage& replayed, ReplayTotals&
   message->id = MessageId::none;
   message->retain = becomes_retained(step, replayed, totals);
   if (!replayed.needs_routing) return replay_to_receivers(step, replayed, message, totals);
-  Publication publication{message};
+  Publication publication{.message = message, .at_once = true};
   const Routed routed = route(step, publication);
   if (routed == Routed::no_subscribers) ++totals.no_subscriber;
   if (routed == Routed::partly_dropped) ++totals.reasons["the queue of a receiver is full"];
@@ -128,7 +128,7 @@ void replay_message(Step& step, const ReplayedMessage& replayed, ReplayTotals& t
     ++totals.reasons[obstacle];
     ++totals.skipped;
   } else if (parse_sparkplug(replayed.message.topic).type == SparkplugTopic::Type::ncmd) {
-    Publication request{std::make_shared<Message>()};
+    Publication request{.message = std::make_shared<Message>(), .at_once = true};
     request.message->topic = replayed.message.topic;
     request.message->payload = rebirth_request(step.now);
     request.message->published_at = step.now;

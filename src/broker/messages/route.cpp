@@ -322,7 +322,8 @@ Routed route(Step& step, Publication& publication) {
   Matches& matches = step.context.routing.matches;
   if (ongoing.broadcasts.empty()) {  // No message overtakes a broadcast.
     step.state.subscriptions().match(publication.message->topic, matches);
-    if (matches.direct.size() <= ongoing.broadcast_subscriptions || !ongoing.slice_is_over) {
+    if (matches.direct.size() <= ongoing.broadcast_subscriptions || !ongoing.slice_is_over ||
+        publication.at_once) {
       choose_targets(step, publication);
       return MessageRouter(step, publication, false).run();
     }
@@ -341,6 +342,14 @@ bool continue_broadcast(BrokerContext& context) {
   Step& step = broadcast->step;
   Publication& publication = broadcast->publication;
   if (!broadcast->router) {
+    // If the rest of the step has closed the publisher, the packet is treated like an unread one.
+    if (publication.sender != nullptr && publication.sender->phase != ConnectionPhase::ready) {
+      if (publication.message->qos == mqtt::QoS::at_most_once)
+        step.note_drop(DropReason::refused, 1, publication.sender->client_id,
+                       publication.message->topic);
+      context.ongoing.broadcasts.pop_front();
+      return true;
+    }
     // The rest of the step may have changed the subscriptions.
     step.state.subscriptions().match(publication.message->topic, context.routing.matches);
     choose_targets(step, publication);

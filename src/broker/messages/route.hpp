@@ -25,6 +25,7 @@ struct Publication {
   std::shared_ptr<Message> message;       // The only reference to the message, which has no id yet.
   SessionId publisher = SessionId::none;  // The session for No Local [MQTT-3.8.3-3].
   bool may_wait = false;  // Whether the publisher can be refused or blocked by a full queue.
+  bool at_once = false;   // The caller needs the result, so the message begins no broadcast.
   // An earlier NDEATH that is sent again, and does not change the state of its node.
   bool is_repeated_death = false;
   std::uint16_t packet_id = 0;  // The packet id that the publisher sent.

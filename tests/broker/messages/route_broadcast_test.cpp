@@ -151,6 +151,19 @@ TEST_CASE("a broker that stops completes its broadcast first") {
   CHECK(lab.state().queued_count() == 2);
 }
 
+TEST_CASE("a broadcast does not begin if its publisher has been closed in the same step") {
+  Lab lab;
+  leave_two_receivers(lab);
+  Client& publisher = lab.join(v5("p", 1'000));
+  route_in_pages(lab);
+  publisher.send(message("all", "x", 2, 1));
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  REQUIRE(kick(step, "p"));
+  finish_pages(lab);
+  CHECK(publisher.next().starts_with("DISCONNECT"));
+  CHECK(lab.state().queued_count() == 0);
+}
+
 TEST_CASE("a publisher whose broadcast is refused again and again still times out") {
   Config config = quiet();
   config.limits.max_queued_messages = 1;

@@ -82,6 +82,34 @@ def test_a_failover_during_a_broadcast_loses_and_doubles_nothing(pair):
     expect_each_message_once_in_order(one)
 
 
+def test_pipelined_broadcasts_are_committed_one_by_one(pair):
+    """A single record for all of them would keep every other client waiting."""
+    one = start_fleet(pair)
+    with one.connected() as sender:
+        before = one.primary.status()["lsn"]
+        sender.send(b"".join(wire.publish(TOPIC, b"x", 1, number + 1) for number in range(10)))
+        for number in range(10):
+            sender.expect(wire.PUBACK, packet_id=number + 1)
+    assert one.primary.status()["lsn"] >= before + 10
+
+
+def test_switchovers_during_broadcasts_lose_and_double_nothing(pair):
+    one, generator = start_fleet(pair), random.Random(seed())
+    interrupted = generator.sample(range(BROADCASTS), FAILOVERS)
+    sender = sender_of(one)
+    for number in range(BROADCASTS):
+        if number in interrupted:
+            one.await_sync()
+            sender.send(wire.publish(TOPIC, b"%d" % number, qos=2))
+            one.switch_over(one.primary)
+            sender.drop()
+            sender = sender_of(one)
+        assert sender.publish(TOPIC, b"%d" % number, qos=2, dup=number in interrupted).reason == 0
+    sender.drop()
+    one.await_equal()
+    expect_each_message_once_in_order(one)
+
+
 def test_an_operator_learns_that_a_full_queue_has_refused_a_broadcast(pair):
     one = start_fleet(pair, "--limits.max_queued_messages=1", "--limits.queue_full=reject")
     words = ("publish", TOPIC, "x", "--qos=1")
