@@ -290,6 +290,7 @@ void Broker::reload(const Config& config, std::shared_ptr<const Access> access, 
     one.ack = context_.policy.ack.of_client(one.origin->listener.text(), one.user_name).level;
     check_bridge_claim(step, one);
   });
+  seek_all_work(context_);
   schedule_sys(step);
 }
 

@@ -20,6 +20,7 @@
 #include "broker/messages/memory_pressure.hpp"
 #include "broker/messages/subscribe.hpp"
 #include "broker/messages/targets.hpp"
+#include "broker/messages/work_queue.hpp"
 #include "broker/policy.hpp"
 #include "broker/sparkplug/sparkplug_view.hpp"
 #include "broker/telemetry/audit.hpp"
@@ -42,7 +43,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -92,8 +92,7 @@ struct Routing {
   bool qos_raised = false;  // Whether the QoS of a bridge among the targets was raised to 1.
   // Dropped messages to publish after the step.
   std::vector<std::pair<DropReason, MessageRef>> dead_letters;
-  // The round-robin position of each shared group.
-  std::unordered_map<std::uint64_t, std::uint32_t> share_cursors;
+  WorkQueues work;
   FastRoutes fast;
 };
 
@@ -123,6 +122,7 @@ struct OngoingWork {
   struct Fetch {
     ConnectionId connection{};
     std::uint64_t request = 0;
+    MessageId shared = MessageId::none;  // The awaited message, if another member holds it.
   };
   std::vector<Fetch> fetching;   // The clients whose messages are being read from disk.
   std::uint64_t next_fetch = 1;  // The number of the next body request.

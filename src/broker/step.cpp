@@ -67,6 +67,7 @@ void Step::apply(const Mutation& mutation) {
     recorded_ = true;
   }
   if (context.routing.fast.route_count > 0) revoke_stale_routes(context, mutation);
+  if (!context.routing.work.groups.empty()) track_work(context, mutation);
   context.state.apply(mutation);
 }
 

@@ -23,7 +23,7 @@ class Step {
   const Instant now;
   Effects& effects;
   const State& state;
-  std::size_t members_checked = 0;  // The group members that pass_on() has checked.
+  std::size_t members_checked = 0;  // The checks that pass_on() and take_work() have made.
   // Whether the next outputs may wait for the commit window, see gathering.hpp.
   bool gathers = false;
   Milliseconds pause{};  // The time since the previous packet of the client being handled.

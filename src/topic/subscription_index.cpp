@@ -126,12 +126,18 @@ const std::vector<Subscription>* SubscriptionIndex::shared_members(std::uint64_t
 }
 
 const std::vector<Subscription>* SubscriptionIndex::shared_members(std::string_view filter) const {
+  const auto key = shared_key(filter);
+  return key ? shared_members(*key) : nullptr;
+}
+
+std::optional<std::uint64_t> SubscriptionIndex::shared_key(std::string_view filter) const {
   const auto shared = split_shared(filter);
   const std::uint32_t id = shared ? find_filter(shared->filter) : 0;
-  if (id == 0 || !filters_[id].many) return nullptr;
+  if (id == 0 || !filters_[id].many) return std::nullopt;
   const auto& groups = filters_[id].many->groups;
   const auto group = group_place(groups, shared->group);
-  return group == groups.end() || (*group)->name != shared->group ? nullptr : &(*group)->members;
+  if (group == groups.end() || (*group)->name != shared->group) return std::nullopt;
+  return (*group)->key;
 }
 
 const Subscription* SubscriptionIndex::find(std::string_view filter, SessionId session) const {

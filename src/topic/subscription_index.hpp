@@ -17,6 +17,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -79,6 +80,8 @@ class SubscriptionIndex {
   const std::vector<Subscription>* shared_members(std::uint64_t group_key) const;
   // Returns the members of "$share/GROUP/FILTER" in the order in which they joined, or null.
   const std::vector<Subscription>* shared_members(std::string_view filter) const;
+  // Returns the key of "$share/GROUP/FILTER", or nothing if there is no such group.
+  std::optional<std::uint64_t> shared_key(std::string_view filter) const;
   // Returns "$share/GROUP/FILTER" for a group, which must have members.
   const std::string& shared_filter(std::uint64_t group_key) const;
   // Returns the session's subscription to exactly this filter, or null.

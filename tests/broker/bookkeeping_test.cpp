@@ -152,14 +152,4 @@ TEST_CASE("timers of deleted messages, wills and connections do not pile up") {
   CHECK(lab.state().retained_topics().size() == 0);
 }
 
-TEST_CASE("the turns of shared groups that have ended are forgotten") {
-  Lab lab;
-  auto& cursors = lab.context().routing.share_cursors;
-  for (std::uint64_t key = 0; key < 2'000; ++key) cursors[key] = 1;
-  Client& client = lab.join(v5("c"));
-  client.subscribe("$share/g/t");
-  client.publish("t", "x");
-  CHECK(cursors.size() == 1);
-}
-
 }  // namespace tandemq

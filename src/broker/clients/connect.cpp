@@ -320,7 +320,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   step.send_packet(connection, std::move(connack));
   pump(step, connection);
   continue_retained(step, connection);
-  if (present) schedule_reclaims(step, connection.session);
+  if (present) join_groups(step, connection.session);
   unblock(step, connection);  // Handles packets that were sent before the CONNACK [MQTT-3.1.4-5].
 }
 

@@ -176,6 +176,19 @@ void send_next(Step& step, Connection& connection) {
   step.deliver(connection, message, std::move(out));
 }
 
+// Fills the window from the queues of other members of the client's groups. Returns true if the
+// page ends first.
+bool take_from_groups(Step& step, Connection& connection, Page& page) {
+  while (can_take_work(step.context, connection)) {
+    if (!page.has_room()) return true;
+    const auto bytes = take_work(step, connection);
+    if (!bytes) break;
+    ++page.messages;
+    page.bytes += *bytes;
+  }
+  return false;
+}
+
 // Sends at most a page. Returns the work that it took, in messages.
 std::size_t send_page(Step& step, Connection& connection) {
   Page page(step);
@@ -195,10 +208,8 @@ std::size_t send_page(Step& step, Connection& connection) {
   }
   const bool has_more = can_send_next(step, connection, outgoing);
   fetch_ahead(step, connection, has_more);
-  if (has_more && !page.has_room()) {
-    connection.sending = true;
-    step.context.ongoing.sending.push_back(connection.id);
-  }
+  if (has_more ? !page.has_room() : take_from_groups(step, connection, page))
+    send_in_next_tick(step.context, connection);
   return page.work();
 }
 
@@ -238,8 +249,15 @@ std::uint16_t receive_maximum(const Connection& connection) {
 void pump(Step& step, Connection& connection) {
   if (connection.phase != ConnectionPhase::ready || connection.sending) return;
   // After most acknowledgements everything has been sent.
-  if (connection.resent < step.state.session(connection.session)->outgoing.size())
+  if (connection.resent < step.state.session(connection.session)->outgoing.size() ||
+      can_take_work(step.context, connection))
     send_page(step, connection);
+}
+
+void send_in_next_tick(BrokerContext& context, Connection& connection) {
+  if (connection.sending) return;
+  connection.sending = true;
+  context.ongoing.sending.push_back(connection.id);
 }
 
 void pace(Step& step, Connection& connection, std::size_t bytes) {

@@ -32,8 +32,11 @@ void assign(Step& step, const Session& session, Connection* connection, const Me
             Assignment&& assignment);
 
 // Sends as many messages as the client's in-flight window allows: first those that an earlier
-// connection left unacknowledged, then queued ones. This step sends at most one page.
+// connection left unacknowledged, then queued ones, then those that wait for other members of its
+// shared groups. This step sends at most one page.
 void pump(Step& step, Connection& connection);
+// Makes continue_sending() send the client's next page.
+void send_in_next_tick(BrokerContext& context, Connection& connection);
 // Counts `bytes` that the client gets from a backlog or as retained messages. No window limits
 // those at QoS 0, and a full outbox would drop them. So this ends the page at half of
 // limits.outbox_bytes.

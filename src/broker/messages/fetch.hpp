@@ -16,6 +16,10 @@ namespace tandemq {
 // pending. Without `window_has_room` they cannot be sent yet, so they are requested only if the
 // message cache has room for them.
 void fetch_ahead(Step& step, Connection& connection, bool window_has_room);
+// Requests the body of `first`, which the connection wants to take from the queue `holder`, and the
+// next bodies of its group there. The message cache must serve `holder_count` such queues at once.
+void fetch_shared(Step& step, Connection& connection, const Outgoing& holder, const Delivery& first,
+                  std::size_t holder_count);
 
 // Caches the bodies read for the request with this number and resumes delivery. Schedules a retry
 // for the `failed` ones.

@@ -1,6 +1,7 @@
 #include "broker/messages/share.hpp"
 
 #include "broker/messages/deliver.hpp"
+#include "broker/messages/fetch.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -25,15 +26,6 @@ constexpr std::size_t kSkippedInWork = 16;   // The skipped deliveries that cost
 constexpr Milliseconds kReclaimDelay = 1s;
 // Reclaimed messages that may wait in a session that is not persistent, which a crash loses.
 constexpr std::size_t kReclaimedVolatileMax = 1'000;
-
-// Returns whether the access rules no longer grant this member's subscription.
-bool is_denied(Step& step, std::uint64_t share, const Subscription& member) {
-  const State& state = step.state;
-  const DeniedSubscriptions::Filters* denied =
-      step.context.policy.denied.of(step, *state.session(member.session));
-  return denied != nullptr && std::binary_search(denied->begin(), denied->end(),
-                                                 state.subscriptions().shared_filter(share));
-}
 
 mqtt::QoS qos_for(const Subscription& member, mqtt::QoS of_message) {  // [MQTT-4.8.2-3]
   return static_cast<mqtt::QoS>(
@@ -95,8 +87,10 @@ bool is_movable(const Delivery& delivery) {
 }
 
 Move move_of(const Delivery& delivery) {
-  return {delivery.message(), delivery.message_id(), delivery.share,
-          delivery.size(),    delivery.sequence,     delivery.qos};
+  const MessageRef& message = delivery.message();
+  // The next member may have been granted a higher QoS than this one.
+  const mqtt::QoS qos = message ? message->qos : delivery.qos;
+  return {message, delivery.message_id(), delivery.share, delivery.size(), delivery.sequence, qos};
 }
 
 // Returns the message after making sure that it is in the log. One that waited for a session that
@@ -120,8 +114,9 @@ void queue_on_disk(Step& step, const Session& recipient, const Move& move, mqtt:
   queued.share = move.share;
   queued.subscription_ids = std::move(ids);
   step.apply(std::move(queued));
+  // Not pump(), which could take messages from the queue that is being handed over.
   if (Connection* connection = step.context.clients.connections.of(recipient.id))
-    pump(step, *connection);
+    fetch_ahead(step, *connection, connection->outstanding < send_window(*connection));
 }
 
 void give(Step& step, const SharedChoice& recipient, const Move& move) {
@@ -139,32 +134,47 @@ void give(Step& step, const SharedChoice& recipient, const Move& move) {
   }
 }
 
-// Continues schedule_reclaims() after the filter `after`.
-void schedule_reclaims_after(Step& step, SessionId id, const std::string& after) {
+// Sets a timer that moves the messages of the group's offline members to its connected ones.
+void schedule_reclaim(Step& step, std::string_view filter) {
+  const auto* members = step.state.subscriptions().shared_members(filter);
+  if (members == nullptr || members->size() < 2) return;
+  step.watch(step.now + kReclaimDelay, {Due::Kind::share, 0, std::string(filter)});
+}
+
+// Continues join_groups() after the filter `after`.
+void join_groups_after(Step& step, SessionId id, const std::string& after) {
   const Session* const session = step.state.session(id);
   if (session == nullptr) return;
   const auto& filters = session->filters;
   for (auto next = filters.upper_bound(after); next != filters.end() && is_shared(*next); ++next) {
-    schedule_reclaim(step, *next);
+    join_group(step, id, *next);
     if (!step.must_yield()) continue;
     step.context.ongoing.deferred.emplace_back(
-        [id, last = *next](Step& later) { schedule_reclaims_after(later, id, last); });
+        [id, last = *next](Step& later) { join_groups_after(later, id, last); });
     return;
   }
 }
 
 }  // namespace
 
+bool is_member_denied(Step& step, std::uint64_t share, const Subscription& member) {
+  const State& state = step.state;
+  const DeniedSubscriptions::Filters* denied =
+      step.context.policy.denied.of(step, *state.session(member.session));
+  return denied != nullptr && std::binary_search(denied->begin(), denied->end(),
+                                                 state.subscriptions().shared_filter(share));
+}
+
+bool can_receive(const Step& step, const Subscription& member, const Message& message) {
+  const Connection* connection = step.context.clients.connections.of(member.session);
+  return availability_of(step, member, connection, {&message, message.size(), message.qos}) <
+         Availability::too_large;
+}
+
 SharedChoice choose_member(Step& step, std::uint64_t share,
                            const std::vector<Subscription>& members, const SharedOffer& offer,
                            SessionId except) {
-  auto& cursors = step.context.routing.share_cursors;
-  // Forgets the groups that have ended. The others start again with their first member.
-  constexpr std::size_t kSpareCursors = 1'000;
-  if (cursors.size() > kSpareCursors &&
-      cursors.size() > 2 * step.state.subscriptions().counts().groups)
-    cursors.clear();
-  std::uint32_t& cursor = cursors[share];
+  std::uint32_t& cursor = step.context.routing.work.groups[share].turn;
   const std::size_t begin = cursor;
   SharedChoice best;
   bool connected_is_full = false;
@@ -174,7 +184,8 @@ SharedChoice choose_member(Step& step, std::uint64_t share,
     const Connection* connection = step.context.clients.connections.of(member.session);
     const bool can_be_better =
         !best || connection != nullptr || best.availability > Availability::away;
-    if (!can_be_better || member.session == except || is_denied(step, share, member)) continue;
+    if (!can_be_better || member.session == except || is_member_denied(step, share, member))
+      continue;
     const Availability availability = availability_of(step, member, connection, offer);
     if (connection != nullptr && availability == Availability::full) connected_is_full = true;
     if (best && availability >= best.availability) continue;
@@ -255,14 +266,13 @@ void continue_hand_overs(Step& step) {
   }
 }
 
-void schedule_reclaim(Step& step, std::string_view filter) {
-  const auto* members = step.state.subscriptions().shared_members(filter);
-  if (members == nullptr || members->size() < 2) return;
-  step.watch(step.now + kReclaimDelay, {Due::Kind::share, 0, std::string(filter)});
+void join_group(Step& step, SessionId member, std::string_view filter) {
+  seek_work(step.context, member, filter);
+  schedule_reclaim(step, filter);
 }
 
-void schedule_reclaims(Step& step, SessionId session) {
-  schedule_reclaims_after(step, session, "$share/");
+void join_groups(Step& step, SessionId member) {
+  join_groups_after(step, member, "$share/");
 }
 
 void reclaim_shared(Step& step, std::string_view filter) {
@@ -293,6 +303,13 @@ bool pass_on(Step& step, SessionId id, const Delivery& delivery) {
   if (!recipient || recipient.availability > Availability::away) return false;
   give(step, recipient, move);
   return true;
+}
+
+void move_to_member(Step& step, const Subscription& member, SessionId holder,
+                    const Delivery& delivery) {
+  const Move move = move_of(delivery);
+  give(step, {&member, Availability::at_once}, move);
+  step.apply(Discarded{holder, move.sequence});
 }
 
 }  // namespace tandemq

@@ -1,8 +1,8 @@
 // With a shared subscription (4.8.2), each message goes to one member of a group, and messages that
 // a member has not acknowledged are handed over to another. That happens when the member leaves,
 // and again a second after another member has arrived or was too full. The second rule needs only
-// the State, so it also covers members that were lost together with the previous primary. Core
-// thread.
+// the State, so it also covers members that were lost together with the previous primary. Unsent
+// messages also move to any member with a free window, see work_queue.hpp. Core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -47,6 +47,11 @@ struct SharedChoice {
   explicit operator bool() const { return member != nullptr; }
 };
 
+// Returns whether the access rules no longer grant this member's subscription.
+bool is_member_denied(Step& step, std::uint64_t share, const Subscription& member);
+// Returns whether the member may read the message's topic, and accepts a packet of its size.
+bool can_receive(const Step& step, const Subscription& member, const Message& message);
+
 // Returns the member with the best Availability, round robin among equals. Skips `except` and
 // members whose subscription is denied.
 SharedChoice choose_member(Step& step, std::uint64_t share,
@@ -84,11 +89,11 @@ SharedHandOver hand_over_of(const Session& session, Leaving leaving);
 // far as the budget `work` allows. Reduces `work`, advances `all`, and returns true when done.
 bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std::size_t& work);
 
-// Sets a timer that moves the messages of the offline members of "$share/GROUP/FILTER" to its
-// connected ones. Call it when the group has gained a connected member.
-void schedule_reclaim(Step& step, std::string_view filter);
-// Calls schedule_reclaim() for all groups of a session whose client has returned.
-void schedule_reclaims(Step& step, SessionId session);
+// Lets a connected member of "$share/GROUP/FILTER" take the unsent messages of the others, and sets
+// a timer for reclaim_shared().
+void join_group(Step& step, SessionId member, std::string_view filter);
+// Calls join_group() for all groups of a client that has returned.
+void join_groups(Step& step, SessionId member);
 // Starts moving the messages of the group's offline members to its connected ones. These accept
 // them only with a QoS above 0 and up to half of their queue limits; the rest follows later.
 void reclaim_shared(Step& step, std::string_view filter);
@@ -97,5 +102,9 @@ void reclaim_shared(Step& step, std::string_view filter);
 // returns false if none can take it. The original delivery is not removed. Permissions are checked
 // this late because the topic of a message on disk is unknown when it is handed over.
 bool pass_on(Step& step, SessionId session, const Delivery& delivery);
+// Sends an unsent delivery of `holder` to a member with a free window instead. Its body must be in
+// memory.
+void move_to_member(Step& step, const Subscription& member, SessionId holder,
+                    const Delivery& delivery);
 
 }  // namespace tandemq

@@ -157,7 +157,7 @@ void subscribe_to(Step& step, Connection& connection, Subscribing& all,
                         all.identifier});
   step.context.policy.denied.check_large(step, connection.session);
   if (is_new) note_demand(step, connection.session, entry.filter);
-  if (is_shared(entry.filter)) schedule_reclaim(step, entry.filter);
+  if (is_shared(entry.filter)) join_group(step, connection.session, entry.filter);
   // [MQTT-3.8.4-3]: retained messages are sent again. If the client has asked for those of new
   // subscriptions only, the rest of them must not be lost.
   if (subscription.options.retain_handling != RetainHandling::send_if_new)

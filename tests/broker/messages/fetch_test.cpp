@@ -385,6 +385,7 @@ TEST_CASE("what a shared subscription has on disk goes to another member by refe
   Step step(lab.context(), lab.now, lab.primary().effects());
   CHECK(delete_session(step, "c"));
   lab.settle();
+  lab.advance(0ms);
   CHECK(lab.drops(DropReason::session_ended) == 0);
   CHECK(payloads(online ? heir : lab.join(v5("heir", 100'000))) == numbers(1, 5));
   CHECK(lab.state().message_count() == 0);
@@ -402,6 +403,7 @@ TEST_CASE("what a member gets by reference and must not read goes on to one that
   Step step(lab.context(), lab.now, lab.primary().effects());
   CHECK(delete_session(step, "c"));
   lab.settle();
+  lab.advance(0ms);
   CHECK(payloads(allowed).size() == 5);
   CHECK(payloads(denied).empty());
   CHECK(lab.drops(DropReason::not_authorized) == 0);

@@ -356,9 +356,8 @@ TEST_CASE("a new member takes the backlog of an absent one, half a queue at a ti
   Client& without_acknowledgements = member(lab, "qos0", 0, 0);
   Client& heir = member(lab, "heir");
   lab.advance(5s);
-  CHECK(acknowledge_all(heir) == 2 + 10);
-  lab.advance(1s);
-  CHECK(acknowledge_all(heir) == 7);
+  CHECK(lab.state().find_session("heir")->outgoing.size() == 2 + 10);
+  CHECK(acknowledge_all(heir) == 19);
   CHECK(without_acknowledgements.next().empty());
   CHECK(lab.context().telemetry.drops.total() == 0);
   CHECK(lab.join(v5("absent", 100)).all() == Lines{"own x q1 #1"});
@@ -374,7 +373,9 @@ TEST_CASE("a message that went to an absent member because the others were full 
   lab.advance(5s);
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 4; ++i) publisher.publish("t", "x", 1);
-  CHECK(acknowledge_all(slow) == 3);
+  for (int i = 0; i < 2; ++i) slow.next_acknowledged();
+  CHECK(lab.state().find_session("absent")->outgoing.size() == 1);
   lab.advance(1s);
-  CHECK(acknowledge_all(slow) == 1);
+  CHECK(lab.state().find_session("absent")->outgoing.size() == 0);
+  CHECK(acknowledge_all(slow) == 2);
 }

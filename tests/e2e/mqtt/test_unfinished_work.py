@@ -55,4 +55,8 @@ def test_a_shared_group_gets_the_messages_of_a_member_that_died_with_the_primary
         one.await_equal()
         crash(one)
     with one.connected(client_id="survivor", **PERSISTENT) as survivor:
-        assert take_numbers(survivor, count) == list(range(count))
+        numbers = take_numbers(survivor, count)
+        # The unsent messages move at once. Those in flight wait a second for the victim to return.
+        window = 100  # limits.max_inflight
+        assert [n for n in numbers if n >= window] == list(range(window, count))
+        assert [n for n in numbers if n < window] == list(range(window))
