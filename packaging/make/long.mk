@@ -47,6 +47,7 @@ long-budgets:
 	$(STEP) packaging/install_deps <(echo valgrind)
 	$(call each_step,$(BENCH_SCRIPT),balancer bookkeeping config_change console_strangers scrub \
 	  slow_devices slow_line sparkplug stalled_disk stop upgrades)
+	$(call each_step,$(BENCH_SCRIPT),retained_pictures work_queue)
 long-bench:
 	$(call each_step,tests/bench/run --%,hostile replicated kafka)
 long-bridges:
