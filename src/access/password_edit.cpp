@@ -11,25 +11,41 @@ namespace {
 
 // Returns the user name of a valid line, or "" for a blank line or a comment.
 std::string_view user_of_line(std::string_view line) {
-  const std::string_view text = trim(line);
-  if (text.empty() || text.front() == '#') return {};
-  return text.substr(0, text.find(':'));
+  // Trimming every line would take most of the time of an edit.
+  if (!line.empty() && line.front() <= ' ') line = trim(line);
+  return line.starts_with('#') ? std::string_view() : take_until(line, ':');
 }
 
-// Replaces each user's line with the one in `lines`, and removes that from `lines`. An empty
-// replacement deletes the user.
-std::string replace_lines(std::string_view file, UserLines& lines) {
-  std::string out;
-  for (const std::string_view each : split_lines(file)) {
-    const std::string_view user = user_of_line(each);
-    const auto found = user.empty() ? lines.end() : lines.find(user);
-    if (found == lines.end()) {
-      out.append(each).append("\n");
-      continue;
-    }
-    if (!found->second.empty()) out.append(found->second).append("\n");
-    lines.erase(found);
+// Returns the lines of those `users` that the file has, in its order and without line feeds.
+std::vector<std::string_view> lines_of_users(std::string_view file, const UserLines& users) {
+  std::vector<std::string_view> found;
+  while (!file.empty() && found.size() < users.size()) {
+    const std::string_view line = take_until(file, '\n');
+    const std::string_view user = user_of_line(line);
+    if (!user.empty() && users.contains(user)) found.push_back(line);
   }
+  return found;
+}
+
+// Replaces each of the `old` lines with its user's line in `lines`, and appends the rest of
+// `lines`. An empty replacement deletes the user.
+std::string replace_lines(std::string_view file, const std::vector<std::string_view>& old,
+                          UserLines lines) {
+  std::size_t size_max = file.size() + 1;
+  for (const auto& [user, line] : lines) size_max += line.size() + 1;
+  std::string out;
+  out.reserve(size_max);
+  for (const std::string_view line : old) {
+    const auto kept_size = static_cast<std::size_t>(line.data() - file.data());
+    out.append(file.substr(0, kept_size));
+    file.remove_prefix(kept_size);
+    take_until(file, '\n');
+    const auto replacement = lines.extract(std::string(user_of_line(line)));
+    if (!replacement.mapped().empty()) out.append(replacement.mapped()).append("\n");
+  }
+  out.append(file);
+  if (!out.empty() && out.back() != '\n') out.append("\n");
+  for (const auto& [user, line] : lines) out.append(line).append("\n");
   return out;
 }
 
@@ -63,25 +79,20 @@ void keep_matching_users(std::vector<PasswordUser>& users, std::string_view sear
 
 Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
                                  std::string_view line) {
-  if (auto parsed = PasswordFile::parse(file); !parsed) return tl::unexpected(parsed.error());
-  UserLines lines{{std::string(user), std::string(line)}};
-  std::string edited = replace_lines(file, lines);
-  if (lines.empty()) return PasswordEdit{std::move(edited), line.empty() ? "deleted" : "replaced"};
-  if (line.empty()) return failure("'{}' is not in the password file.", user);
-  return PasswordEdit{std::move(edited.append(line).append("\n")), "added"};
+  const UserLines lines{{std::string(user), std::string(line)}};
+  const std::vector<std::string_view> old = lines_of_users(file, lines);
+  if (old.empty() && line.empty()) return failure("'{}' is not in the password file.", user);
+  const char* const done = old.empty() ? "added" : line.empty() ? "deleted" : "replaced";
+  return PasswordEdit{replace_lines(file, old, lines), done};
 }
 
 Result<std::string> add_users(std::string_view file, UserLines lines, bool replaces) {
-  const auto users = password_users(file);
-  if (!users) return tl::unexpected(users.error());
-  for (const PasswordUser& user : *users)
-    if (!replaces && lines.contains(user.name))
-      return failure(
-          "The user {} exists; nothing is changed. To replace its password, add --replace.",
-          tandemq::in_quotes(user.name));
-  std::string edited = replace_lines(file, lines);
-  for (const auto& [user, line] : lines) edited.append(line).append("\n");
-  return edited;
+  const std::vector<std::string_view> old = lines_of_users(file, lines);
+  if (!replaces && !old.empty())
+    return failure(
+        "The user {} exists; nothing is changed. To replace its password, add --replace.",
+        in_quotes(user_of_line(old.front())));
+  return replace_lines(file, old, std::move(lines));
 }
 
 }  // namespace tandemq

@@ -30,14 +30,14 @@ struct PasswordEdit {
 };
 
 // Adds or replaces the user's line, or deletes it if `line` is empty. `line` comes from
-// make_argon2id_entry() or make_scram_entry(). Fails if the file is invalid, or if the user to
-// delete does not exist.
+// make_argon2id_entry() or make_scram_entry(). The file must be valid. Fails if the user to delete
+// does not exist.
 Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
                                  std::string_view line);
 
 using UserLines = std::map<std::string, std::string, std::less<>>;  // Lines by user name.
 // Returns the text of the password file with `lines` added. An existing user's line is replaced if
-// `replaces` is set, and is an error otherwise. Also fails if the file is invalid.
+// `replaces` is set, and is an error otherwise. The file must be valid.
 Result<std::string> add_users(std::string_view file, UserLines lines, bool replaces);
 
 }  // namespace tandemq

@@ -147,6 +147,7 @@ Result<std::vector<Json>> run_on_file(std::string_view command, const Json& argu
       read_password_file(path, command != "passwd list" && command != "passwd delete");
   if (!text) return tl::unexpected(text.error());
   if (command == "passwd list") return list_users_in_text(*text, arguments);
+  if (const auto users = password_users(*text); !users) return tl::unexpected(users.error());
   auto edit = edit_users_in_text(*text, command, arguments);
   if (!edit) return tl::unexpected(std::move(edit.error()));
   return replace_broker_file(path, edit->text, path).map([&] { return std::move(edit->rows); });

@@ -55,11 +55,18 @@ TEST_CASE("users are listed in the order of the file, with the kind of their has
   CHECK(password_users("")->empty());
 }
 
-TEST_CASE("a file that is no good is not touched") {
-  const std::string bad = "anna:secret\n";
-  for (const auto& error : {change_user(bad, "bob", line_for("bob", "b")).error(),
-                            change_user(bad, "anna", "").error(), password_users(bad).error()})
-    CHECK(error.text.starts_with("password file, line 1: user 'anna'"));
+TEST_CASE("the users of an invalid file are not listed") {
+  CHECK(password_users("anna:secret\n")
+            .error()
+            .text.starts_with("password file, line 1: user 'anna'"));
+}
+
+TEST_CASE("a user is found on an indented line, and on a last line without a line feed") {
+  const std::string text = " \tanna:1\r\n\r\n #bob:2\nbob:3";
+  CHECK(change_user(text, "anna", "").value().file == "\r\n #bob:2\nbob:3\n");
+  CHECK(change_user(text, "bob", "bob:4").value().file == " \tanna:1\r\n\r\n #bob:2\nbob:4\n");
+  CHECK_FALSE(change_user(text, "#bob", ""));
+  CHECK_FALSE(change_user(text, "", ""));
 }
 
 TEST_CASE("many users are added at once, and an existing one is replaced only on request") {

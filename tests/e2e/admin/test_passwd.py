@@ -67,6 +67,8 @@ def test_what_is_wrong_is_said_and_nothing_changes(users):
     assert not path.exists()
     path.write_text("anna:plain\n")
     assert "line 1" in passwd("set", "bob", password="x", status=1)
+    assert "line 1" in passwd("delete", "anna", status=1)
+    assert "line 1" in passwd("generate", "bob", status=1)
     assert path.read_text() == "anna:plain\n"
 
 
