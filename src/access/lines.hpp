@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace tandemq {
 
@@ -24,6 +25,14 @@ class LinesView {
   std::string_view line_;
   std::uint32_t number_ = 0;
 };
+
+struct LineChangesView {
+  std::vector<std::string_view> removed;
+  std::vector<std::string_view> added;
+};
+// Returns the lines, as LinesView yields them, whose removal and addition turn `before` into
+// `after`. A line that has moved may be in both lists. Equal stretches are only compared as bytes.
+LineChangesView changed_lines(std::string_view before, std::string_view after);
 
 // Returns the position of the first password hash in the text, or npos.
 std::size_t find_password_hash(std::string_view text);

@@ -3,6 +3,7 @@
 #include "access/digest.hpp"
 #include "access/lines.hpp"
 #include "base/base64.hpp"
+#include "base/checksum.hpp"
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
@@ -129,6 +130,11 @@ Result<PasswordEntry> parse_line(std::string_view line) {
   return entry;
 }
 
+std::uint64_t argon2_kib_of(const PasswordEntry& entry) {
+  if (entry.kind != PasswordKind::argon2id) return 0;
+  return std::uint64_t{entry.cost.memory_kib} * entry.cost.passes;
+}
+
 Result<void> check_new(std::string_view user, std::string_view salt, std::size_t salt_min) {
   if (!is_valid_file_user(user))
     return failure(
@@ -157,40 +163,88 @@ bool is_valid_file_user(std::string_view user) {
 Result<PasswordFile> PasswordFile::parse(std::string_view text) {
   PasswordFile file;
   file.secret_ = sha256(text);
-  LinesView lines(text);
-  while (lines.next()) {
-    const auto added = parse_line(lines.line()).and_then([&file](PasswordEntry entry) {
-      return file.add(std::move(entry));
-    });
-    if (!added) return failure("password file, line {}: {}.", lines.number(), added.error().text);
-  }
+  for (LinesView lines(text); lines.next();)
+    if (const auto added = file.add(lines.line()); !added)
+      return failure("password file, line {}: {}.", lines.number(), added.error().text);
+  file.find_shapes(text);
   return file;
 }
 
-Result<void> PasswordFile::add(PasswordEntry entry) {
-  if (entry.kind != PasswordKind::sha512) kinds_.push_back(entry.kind);
+Result<PasswordFile> PasswordFile::edited(std::string_view before, std::string_view after) const {
+  PasswordFile file = *this;
+  file.is_own_.reset();
+  const LineChangesView changes = changed_lines(before, after);
+  for (const std::string_view line : changes.removed) file.remove(line);
+  for (const std::string_view line : changes.added)
+    if (!file.add(line)) return parse(after);  // The first invalid line may be an unchanged one.
+  file.find_shapes(after);
+  return file;
+}
+
+PasswordFile::Shard& PasswordFile::own_shard(std::string_view user) {
+  const std::size_t index = checksum(user) % kShardCount;
+  std::shared_ptr<Shard>& shard = shards_[index];
+  if (!is_own_[index]) shard = std::make_shared<Shard>(shard ? *shard : Shard());
+  is_own_[index] = true;
+  return *shard;
+}
+
+Result<void> PasswordFile::add(std::string_view line) {
+  auto entry = parse_line(line);
+  if (!entry) return tl::unexpected(std::move(entry.error()));
   ++work_.users;
-  work_.pbkdf2_iterations += entry.iterations;
-  if (entry.kind == PasswordKind::argon2id)
-    work_.argon2_kib += std::uint64_t{entry.cost.memory_kib} * entry.cost.passes;
-  shapes_.try_emplace(entry.kind,
-                      Shape{entry.iterations, entry.salt.size(), entry.cost, entry.hash.size()});
-  std::string user = entry.user;
-  if (!entries_.try_emplace(user, std::move(entry)).second)
+  work_.pbkdf2_iterations += entry->iterations;
+  work_.argon2_kib += argon2_kib_of(*entry);
+  ++counts_[entry->kind];
+  shapes_.erase(entry->kind);
+  const std::string user = entry->user;
+  if (!own_shard(user).try_emplace(user, std::move(*entry)).second)
     return failure("user {} is listed twice", tandemq::in_quotes(user));
   return {};
 }
 
+void PasswordFile::remove(std::string_view line) {
+  const std::string user(take_until(line, ':'));
+  const auto removed = own_shard(user).extract(user);
+  ENSURE(!removed.empty(), "an edit begins with the text of the password file");
+  const PasswordEntry& entry = removed.mapped();
+  --work_.users;
+  work_.pbkdf2_iterations -= entry.iterations;
+  work_.argon2_kib -= argon2_kib_of(entry);
+  if (--counts_[entry.kind] == 0) counts_.erase(entry.kind);
+  shapes_.erase(entry.kind);
+}
+
+// Finds the shapes that add() and remove() have dropped, because another entry may now be first.
+void PasswordFile::find_shapes(std::string_view text) {
+  for (LinesView lines(text); shapes_.size() < counts_.size() && lines.next();) {
+    std::string_view rest = lines.line();
+    const std::string_view user = take_until(rest, ':');
+    take_until(rest, '$');
+    const auto head = head_of(take_until(rest, '$'));
+    if (shapes_.contains(head ? head->kind : PasswordKind::argon2id)) continue;
+    const PasswordEntry& entry = *find(user);
+    shapes_[entry.kind] = {entry.iterations, entry.salt.size(), entry.cost, entry.hash.size()};
+  }
+}
+
 const PasswordEntry* PasswordFile::find(std::string_view user) const {
-  const auto found = entries_.find(user);
-  return found == entries_.end() ? nullptr : &found->second;
+  const Shard* const shard = shards_[checksum(user) % kShardCount].get();
+  if (shard == nullptr) return nullptr;
+  const auto found = shard->find(user);
+  return found == shard->end() ? nullptr : &found->second;
 }
 
 PasswordKind PasswordFile::kind_of_decoy(std::string_view user) const {
-  if (kinds_.empty()) return entries_.empty() ? PasswordKind::scram_sha_256 : PasswordKind::sha512;
+  auto kind = counts_.upper_bound(PasswordKind::sha512);  // All later kinds are slow.
+  if (kind == counts_.end())
+    return counts_.empty() ? PasswordKind::scram_sha_256 : PasswordKind::sha512;
+  const std::uint64_t fast_count = kind == counts_.begin() ? 0 : counts_.begin()->second;
   const std::string digest = hmac_sha256(secret_, std::string("kind").append(user));
-  Reader reader(digest);
-  return kinds_[reader.u64() % kinds_.size()];
+  for (std::uint64_t index = Reader(digest).u64() % (count() - fast_count); index >= kind->second;
+       ++kind)
+    index -= kind->second;
+  return kind->first;
 }
 
 PasswordEntry PasswordFile::decoy(std::string_view user, PasswordKind kind) const {

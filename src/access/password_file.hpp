@@ -11,15 +11,17 @@
 #include "access/argon2.hpp"
 #include "base/result.hpp"
 
+#include <array>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 namespace tandemq {
 
@@ -51,6 +53,9 @@ class PasswordFile {
  public:
   // Parses the file's text. The error names the first invalid line, and never quotes a hash.
   static Result<PasswordFile> parse(std::string_view text);
+  // Returns the result of parse(after), but with this file's decoy key. `before` must be this
+  // file's text. Only the lines that differ are parsed, and the files share most other entries.
+  Result<PasswordFile> edited(std::string_view before, std::string_view after) const;
 
   // Returns the user's entry, or null if the user is not in the file.
   const PasswordEntry* find(std::string_view user) const;
@@ -66,7 +71,7 @@ class PasswordFile {
   // always the same one. Without slow hashes it is sha512, and in an empty file scram_sha_256.
   [[nodiscard]] PasswordKind kind_of_decoy(std::string_view user) const;
 
-  std::size_t count() const { return entries_.size(); }
+  std::size_t count() const { return work_.users; }
   [[nodiscard]] const PasswordWork& work() const { return work_; }
 
  private:
@@ -78,12 +83,20 @@ class PasswordFile {
     std::size_t hash_size;
   };
 
-  Result<void> add(PasswordEntry entry);
+  // The entries are divided by the checksum of the user name, so that an edit copies only a few.
+  using Shard = std::map<std::string, PasswordEntry, std::less<>>;
+  static constexpr std::size_t kShardCount = 256;
 
-  std::map<std::string, PasswordEntry, std::less<>> entries_;
-  std::map<PasswordKind, Shape> shapes_;  // The shape of the first entry of each kind.
-  std::vector<PasswordKind> kinds_;       // The kind of each entry with a slow hash.
-  std::string secret_;                    // The seed of decoys.
+  Shard& own_shard(std::string_view user);
+  Result<void> add(std::string_view line);
+  void remove(std::string_view line);
+  void find_shapes(std::string_view text);
+
+  std::array<std::shared_ptr<Shard>, kShardCount> shards_;  // A shard without entries may be null.
+  std::bitset<kShardCount> is_own_;                         // The shards that no earlier file has.
+  std::map<PasswordKind, std::uint64_t> counts_;  // The number of entries of each kind; never 0.
+  std::map<PasswordKind, Shape> shapes_;          // The shape of the first entry of each kind.
+  std::string secret_;                            // The seed of decoys.
   PasswordWork work_;
 };
 

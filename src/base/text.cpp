@@ -86,6 +86,15 @@ bool equals_ignoring_case(std::string_view one, std::string_view other) {
   return std::ranges::equal(one, other, {}, lower_letter, lower_letter);
 }
 
+std::size_t common_prefix_size(std::string_view one, std::string_view other) {
+  const std::size_t most = std::min(one.size(), other.size());
+  if (one.data() == other.data()) return most;
+  std::size_t size = 0;
+  for (const std::size_t step : {4096U, 64U, 1U})
+    while (size + step <= most && one.substr(size, step) == other.substr(size, step)) size += step;
+  return size;
+}
+
 bool is_digits(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
 }

@@ -64,6 +64,8 @@ std::string plural(std::uint64_t count, std::string_view noun);
 std::string to_lower(std::string_view text);
 std::string to_upper(std::string_view text);
 bool equals_ignoring_case(std::string_view one, std::string_view other);
+// Returns the number of leading bytes that both texts have in common, at the speed of memcmp().
+std::size_t common_prefix_size(std::string_view one, std::string_view other);
 // Returns whether `text` consists of one or more decimal digits.
 bool is_digits(std::string_view text);
 // Returns whether `text` has only ASCII letters, digits and characters of `punctuation`. An empty

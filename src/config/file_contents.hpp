@@ -20,6 +20,8 @@ class FileContents {
   // Returns the content given to put(), or else the result of read_service_file().
   [[nodiscard]] Result<std::string> read(const std::string& path,
                                          const ServiceUser& user = {}) const;
+  // Returns the same as read(), without a copy of the content.
+  [[nodiscard]] Result<std::shared_ptr<const std::string>> share(const std::string& path) const;
 
  private:
   std::map<std::string, std::shared_ptr<const std::string>> by_path_;

@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <map>
 #include <string>
 #include <utility>
 
@@ -35,16 +34,19 @@ Result<std::string> load_decoy_key(const Config& config) {
 // Reads each file once, even if several listeners name it.
 class Loader {
  public:
-  Loader(const Config& config, const FileContents& contents)
-      : config_(config), contents_(contents) {}
+  Loader(const Config& config, const FileContents& contents, AccessFiles last)
+      : config_(config), contents_(contents), last_(std::move(last)) {}
 
   // Returns null for an empty path.
   Result<std::shared_ptr<const PasswordFile>> passwords(const std::string& key,
                                                         const std::string& path) {
-    std::shared_ptr<const PasswordFile>& kept = passwords_[path];
-    if (path.empty() || kept) return kept;
-    auto read = contents_.read(path).and_then(
-        [](const std::string& text) { return PasswordFile::parse(text); });
+    auto& kept = files_.passwords[path];
+    if (path.empty() || kept.file) return kept.file;
+    const auto& last = last_.passwords[path];
+    auto read = contents_.share(path).and_then([&](const auto& text) {
+      kept.text = text;
+      return last.file ? last.file->edited(*last.text, *text) : PasswordFile::parse(*text);
+    });
     if (!read) return in_file(key, path, std::move(read.error()));
     if (decoy_key_.empty()) {
       auto decoy_key = load_decoy_key(config_);
@@ -52,24 +54,31 @@ class Loader {
       decoy_key_ = std::move(*decoy_key);
     }
     read->set_decoy_key(decoy_key_);
-    return kept = std::make_shared<const PasswordFile>(std::move(*read));
+    return kept.file = std::make_shared<const PasswordFile>(std::move(*read));
   }
 
   Result<std::shared_ptr<const Acl>> rules(const std::string& key, const std::string& path) {
-    std::shared_ptr<const Acl>& kept = rules_[path];
-    if (path.empty() || kept) return kept;
-    auto read =
-        contents_.read(path).and_then([](const std::string& text) { return Acl::parse(text); });
+    auto& kept = files_.rules[path];
+    if (path.empty() || kept.file) return kept.file;
+    auto text = contents_.share(path);
+    if (!text) return in_file(key, path, std::move(text.error()));
+    kept.text = std::move(*text);
+    if (const auto& last = last_.rules[path];
+        last.file && (last.text == kept.text || *last.text == *kept.text))
+      return kept.file = last.file;
+    auto read = Acl::parse(*kept.text);
     if (!read) return in_file(key, path, std::move(read.error()));
-    return kept = std::make_shared<const Acl>(std::move(*read));
+    return kept.file = std::make_shared<const Acl>(std::move(*read));
   }
+
+  [[nodiscard]] const AccessFiles& files() const { return files_; }
 
  private:
   const Config& config_;
   const FileContents& contents_;
   std::string decoy_key_;
-  std::map<std::string, std::shared_ptr<const PasswordFile>> passwords_;
-  std::map<std::string, std::shared_ptr<const Acl>> rules_;
+  AccessFiles last_;
+  AccessFiles files_;
 };
 
 Result<ListenerPolicy> load_listener(Loader& loader, const ListenerConfig& listener) {
@@ -96,13 +105,14 @@ Result<ListenerPolicy> load_listener(Loader& loader, const ListenerConfig& liste
 }  // namespace
 
 Result<std::shared_ptr<const Access>> load_access(const Config& node_config,
-                                                  const FileContents& contents) {
+                                                  const FileContents& contents,
+                                                  AccessFiles* parsed) {
   const AuthConfig& config = node_config.auth;
   Policy policy;
   auto anonymous = parse_anonymous(config.anonymous);
   if (!anonymous) return tl::unexpected(std::move(anonymous.error()));
   policy.anonymous = *anonymous;
-  Loader loader(node_config, contents);
+  Loader loader(node_config, contents, parsed != nullptr ? *parsed : AccessFiles());
   auto passwords = loader.passwords("auth.password_file", config.password_file);
   if (!passwords) return tl::unexpected(std::move(passwords.error()));
   policy.passwords = std::move(*passwords);
@@ -127,6 +137,7 @@ Result<std::shared_ptr<const Access>> load_access(const Config& node_config,
     if (!own) return tl::unexpected(std::move(own.error()));
     policy.listeners.push_back(std::move(*own));
   }
+  if (parsed != nullptr) *parsed = loader.files();
   return std::make_shared<const Access>(std::move(policy));
 }
 

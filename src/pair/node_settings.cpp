@@ -73,8 +73,9 @@ Readiness::Digests keyed_digests(const Config& config, const FileContents& files
 
 }  // namespace
 
-Result<NodeSettings> load_settings(const Config& config, const FileContents& files) {
-  auto access = load_access(config, files);
+Result<NodeSettings> load_settings(const Config& config, const FileContents& files,
+                                   AccessFiles* parsed) {
+  auto access = load_access(config, files, parsed);
   if (!access) return tl::unexpected(std::move(access.error()));
   NodeSettings settings{config, std::move(*access), {}, {}};
   if (!has_remote_node(config)) return settings;

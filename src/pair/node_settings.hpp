@@ -16,6 +16,8 @@
 
 namespace tandemq {
 
+struct AccessFiles;
+
 struct NodeSettings {
   Config config;
   std::shared_ptr<const Access> access;
@@ -27,8 +29,9 @@ struct NodeSettings {
 };
 
 // Returns `config` with the users, access rules and secrets from the files that it names.
-// The error names the file and its problem.
-Result<NodeSettings> load_settings(const Config& config, const FileContents& files = {});
+// The error names the file and its problem. See load_access() for `parsed`.
+Result<NodeSettings> load_settings(const Config& config, const FileContents& files = {},
+                                   AccessFiles* parsed = nullptr);
 // Recomputes `settings.digests`, by which the nodes compare their settings, after the configuration
 // or one of its files has changed.
 void renew_digests(NodeSettings& settings, const FileContents& files);

@@ -1,6 +1,7 @@
 #include "settings/item_diff.hpp"
 
 #include "access/accounts.hpp"
+#include "access/lines.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "bridge/bridge_text.hpp"
@@ -31,9 +32,9 @@ void add_names(std::string& summary, const char* verb, const TextLines& names) {
 }
 
 // Returns the lines of a password file by user.
-std::map<std::string_view, std::string_view> user_lines(const ItemContent& content) {
+std::map<std::string_view, std::string_view> user_lines(const TextLines& lines) {
   std::map<std::string_view, std::string_view> users;
-  for (const std::string_view each : lines_of_item(content))
+  for (const std::string_view each : lines)
     if (const std::string_view line = trim(each); !line.empty() && line.front() != '#')
       // A line without a colon may be a password that was typed in the wrong place.
       if (const std::size_t colon = line.find(':'); colon != std::string_view::npos)
@@ -42,11 +43,13 @@ std::map<std::string_view, std::string_view> user_lines(const ItemContent& conte
 }
 
 ItemDiff diff_of_users(const ItemContent& before, const ItemContent& after) {
-  auto gone = user_lines(before);
+  const LineChangesView changes =
+      changed_lines(before ? *before : std::string_view(), after ? *after : std::string_view());
+  auto gone = user_lines(changes.removed);
   TextLines added;
   TextLines changed;
   TextLines removed;
-  for (const auto& [user, line] : user_lines(after)) {
+  for (const auto& [user, line] : user_lines(changes.added)) {
     const auto old = gone.extract(user);
     if (!old || old.mapped() != line) (old ? changed : added).push_back(user);
   }
@@ -204,8 +207,8 @@ LostChanges lost_changes(const ConfigHistory& lost, const ConfigHistory& kept) {
     if (item.hash == hash_of(before) || item.hash == hash_of(current)) continue;
     const ItemDiff diff = diff_of(name, before, lost.content(name));
     append_diff(changes.lines, diff);
-    auto old_lines = user_lines(before);
-    for (const auto& [user, line] : user_lines(current))
+    auto old_lines = user_lines(lines_of_item(before));
+    for (const auto& [user, line] : user_lines(lines_of_item(current)))
       if (diff.removed_users.contains(user) && old_lines[user] == line) changes.users.emplace(user);
   }
   return changes;

@@ -33,4 +33,27 @@ TEST_CASE("a file of keys that holds none is an error that names its key and pat
   CHECK(access.error().text.starts_with("auth.jwt_keys = /dev/null: an HS256 secret needs 32"));
 }
 
+TEST_CASE("unchanged users and rules are not parsed again, and a failed load changes nothing") {
+  Config config;
+  config.replication.secret_file = "/proc/version";  // Any long line serves as the decoy key.
+  config.auth.password_file = "passwd";
+  config.auth.acl_file = "acl";
+  AccessFiles parsed;
+  const auto load = [&](const std::string& users, const std::string& rules) {
+    FileContents files;
+    files.put("passwd", std::make_shared<const std::string>(users));
+    files.put("acl", std::make_shared<const std::string>(rules));
+    return load_access(config, files, &parsed);
+  };
+  const std::string anna = make_sha512_entry("anna", "a", "salt").value() + "\n";
+  const std::string bob = make_sha512_entry("bob", "b", "salt").value() + "\n";
+  const auto first = load(anna + bob, "topic read a\n").value();
+  CHECK_FALSE(load(bob, "no rule\n"));
+  const auto second = load(anna, "topic read a\n").value();
+  CHECK(second->acl(0) == first->acl(0));
+  CHECK(second->passwords(0)->find("anna") == first->passwords(0)->find("anna"));
+  CHECK(second->passwords(0)->find("bob") == nullptr);
+  CHECK(load(anna, "topic read b\n").value()->may_receive({"c", ""}, "b"));
+}
+
 }  // namespace tandemq
