@@ -2,6 +2,7 @@
 
 #include "access/digest.hpp"
 #include "base/checksum.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "base/wire.hpp"
 
@@ -31,21 +32,35 @@ std::string_view take_block(std::string_view& rest) {
   return most.substr(0, size);
 }
 
-std::vector<std::string> block_keys(const StoredItem& item) {
+// Returns the keys of the item's blocks, without those with which `other` begins and ends too.
+std::vector<std::string> block_keys(const StoredItem& item, const StoredItem* other = nullptr) {
+  const std::string_view hashes = item.blocks;
+  std::string_view others = other == nullptr ? std::string_view() : other->blocks;
+  const std::size_t begin = common_prefix_size(hashes, others) / kSha256Size * kSha256Size;
+  std::size_t end = hashes.size();
+  while (end >= begin + kSha256Size &&
+         others.ends_with(hashes.substr(end - kSha256Size, kSha256Size))) {
+    end -= kSha256Size;
+    others.remove_suffix(kSha256Size);
+  }
   std::vector<std::string> keys;
-  for (std::size_t at = 0; at < item.blocks.size(); at += kSha256Size)
-    keys.push_back(config_block_key(std::string_view(item.blocks).substr(at, kSha256Size)));
+  for (std::size_t at = begin; at < end; at += kSha256Size)
+    keys.push_back(config_block_key(hashes.substr(at, kSha256Size)));
   return keys;
 }
 
 Result<ItemContent> content_in(const ConfigEntries& entries, const StoredItem& item) {
   if (item.hash.empty()) return nullptr;
-  std::string bytes;
+  std::vector<std::string_view> blocks;
+  std::size_t size = 0;
   for (const std::string& key : block_keys(item)) {
     const ConfigPut* const block = entries.find(key);
     if (block == nullptr) return failure("A part of this version was lost with damaged data.");
-    bytes += block->value;
+    size += blocks.emplace_back(block->value).size();
   }
+  std::string bytes;
+  bytes.reserve(size);
+  for (const std::string_view block : blocks) bytes += block;
   return make_content(std::move(bytes));
 }
 
@@ -128,8 +143,12 @@ Result<ItemContent> newest_content(const ConfigEntries& entries, std::string_vie
   return item == nullptr ? ItemContent() : content_in(entries, *item);
 }
 
-ConfigHistory::ConfigHistory(const ConfigSnapshot& snapshot) : entries_(snapshot) {
-  for (const auto& put : snapshot)
+ConfigHistory::ConfigHistory(const ConfigSnapshot& snapshot)
+    : ConfigHistory(ConfigEntries(snapshot), {}) {}
+
+ConfigHistory::ConfigHistory(ConfigEntries entries, ContentsByHash known)
+    : entries_(std::move(entries)), known_(std::move(known)) {
+  for (const auto& put : entries_.snapshot())
     if (auto version = decode_version(*put)) versions_.push_back(std::move(*version));
   if (versions_.empty()) return;
   std::erase_if(versions_.back().items, [this](const auto& item) {
@@ -169,7 +188,8 @@ bool ConfigHistory::is_unchanged(std::string_view name, const ItemBase& base) co
 }
 
 Result<ItemContent> ConfigHistory::content(const StoredItem& item) const {
-  return content_in(entries_, item);
+  const auto found = known_.find(item.hash);
+  return found == known_.end() ? content_in(entries_, item) : found->second;
 }
 
 ItemContent ConfigHistory::content(std::string_view name) const {
@@ -197,8 +217,9 @@ Result<ItemContents> ConfigHistory::contents(const ConfigVersion& version) const
 Result<std::vector<ItemEdit>> ConfigHistory::effective(std::vector<ItemEdit> edits) const {
   std::vector<ItemEdit> changing;
   for (ItemEdit& edit : edits) {
-    const StoredItem* const now = item(edit.name);
-    if (now != nullptr && now->hash == hash_of(edit.content)) continue;
+    const ItemContent now = content(edit.name);
+    const bool is_same = now && edit.content ? *now == *edit.content : now == edit.content;
+    if (is_same && item(edit.name) != nullptr) continue;
     if (edit.based_on && !is_unchanged(edit.name, *edit.based_on))
       return failure(
           "{} has just been changed by another command. Run 'tandemqctl config diff' to see both "
@@ -213,42 +234,60 @@ ConfigChange ConfigHistory::append(const std::vector<ItemEdit>& edits, Instant a
                                    std::string author, std::string summary) const {
   ConfigVersion next{number() + 1, at, std::move(author), std::move(summary), {}};
   if (newest() != nullptr) next.items = newest()->items;
-  ConfigChange change;
-  std::set<std::string> added;
+  std::map<std::string, std::string_view> blocks;
   for (const ItemEdit& edit : edits) {
-    StoredItem& item = next.items[edit.name] = {hash_of(edit.content), {}};
-    if (!edit.content) continue;
-    for (std::string_view rest = *edit.content; !rest.empty();) {
-      const std::string_view block = take_block(rest);
-      const std::string hash = sha256(block);
-      item.blocks += hash;
-      std::string key = config_block_key(hash);
-      if (entries_.find(key) == nullptr && added.insert(key).second)
-        change.blocks.push_back({std::move(key), std::string(block)});
-    }
+    StoredItem& item = next.items[edit.name];
+    item.hash = hash_of(edit.content);
+    item.blocks = edit.content ? cut_into_blocks(*edit.content, item.blocks, blocks) : "";
   }
+  ConfigChange change;
+  for (const auto& [key, block] : blocks)
+    if (entries_.find(key) == nullptr) change.blocks.push_back({key, std::string(block)});
   change.commit.push_back({config_version_key(next.number), encode_version(next)});
   delete_oldest(next, change);
   return change;
 }
 
+// Returns the hashes of the text's blocks, and adds the blocks that it had to hash to `blocks`, by
+// key. Where the text continues like the old content, a comparison yields the same cut and hash.
+// That does not hold for the last old block, which ended only because its text did.
+std::string ConfigHistory::cut_into_blocks(std::string_view text, std::string_view old_hashes,
+                                           std::map<std::string, std::string_view>& blocks) const {
+  std::string hashes;
+  while (!text.empty()) {
+    std::string hash(old_hashes.substr(0, kSha256Size));
+    const ConfigPut* const old = entries_.find(config_block_key(hash));
+    if (old_hashes.size() > kSha256Size && old != nullptr && text.starts_with(old->value)) {
+      text.remove_prefix(old->value.size());
+    } else {
+      const std::string_view block = take_block(text);
+      hash = sha256(block);
+      blocks.emplace(config_block_key(hash), block);
+    }
+    if (const std::size_t at = old_hashes.find(hash); at != std::string_view::npos)
+      old_hashes.remove_prefix(at + kSha256Size);
+    hashes += hash;
+  }
+  return hashes;
+}
+
 // Also deletes the blocks of a change that was interrupted before its commit.
 void ConfigHistory::delete_oldest(const ConfigVersion& next, ConfigChange& change) const {
   std::set<std::string> kept;
-  std::set<std::string_view> counted;  // Hashes of contents.
+  const ConfigVersion* last_kept = nullptr;
   std::size_t bytes = change.commit.front().value.size();
   for (const ConfigPut& block : change.blocks) bytes += block.value.size();
   // Returns false, and keeps nothing, if the version does not fit.
   const auto keep = [&](const ConfigVersion& version) {
     std::set<std::string> keys = {config_version_key(version.number)};
     for (const auto& [name, item] : version.items)
-      if (counted.insert(item.hash).second)
-        for (std::string& key : block_keys(item))
-          if (!kept.contains(key)) keys.insert(std::move(key));
+      for (std::string& key : block_keys(item, last_kept ? last_kept->find(name) : nullptr))
+        if (!kept.contains(key)) keys.insert(std::move(key));
     for (const std::string& key : keys)
       if (const ConfigPut* const entry = entries_.find(key)) bytes += entry->value.size();
     if (bytes > kConfigHistoryBytesMax && &version != &next) return false;
     kept.merge(keys);
+    last_kept = &version;
     return true;
   };
   keep(next);
@@ -259,11 +298,16 @@ void ConfigHistory::delete_oldest(const ConfigVersion& next, ConfigChange& chang
     if (!kept.contains(entry->key)) change.commit.push_back({entry->key, {}});
 }
 
-ConfigHistory ConfigHistory::with(const ConfigChange& change) const {
+ConfigHistory ConfigHistory::with(const ConfigChange& change,
+                                  const std::vector<ItemEdit>& edits) const {
   ConfigEntries entries = entries_;
   for (const auto* const part : {&change.blocks, &change.commit})
     for (const ConfigPut& put : *part) entries.apply(put);
-  return ConfigHistory(entries.snapshot());
+  ConfigHistory next(std::move(entries), known_);
+  for (const ItemEdit& edit : edits)
+    if (const StoredItem* const stored = next.item(edit.name))
+      next.known_[stored->hash] = edit.content;
+  return next;
 }
 
 }  // namespace tandemq

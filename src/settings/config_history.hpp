@@ -84,11 +84,15 @@ std::uint64_t stamp_of(const ConfigEntries& entries);
 // lost.
 Result<ItemContent> newest_content(const ConfigEntries& entries, std::string_view name);
 
+using ContentsByHash = std::map<std::string, ItemContent>;
+
 class ConfigHistory {
  public:
   // Decodes the versions in the snapshot. Leaves out those that cannot be decoded, and items of the
   // newest one that lack a block. Both happen only after the repair of a damaged store.
   explicit ConfigHistory(const ConfigSnapshot& snapshot);
+  // Does the same without reading the blocks. The `known` contents are never assembled again.
+  ConfigHistory(ConfigEntries entries, ContentsByHash known);
 
   [[nodiscard]] const std::vector<ConfigVersion>& versions() const { return versions_; }
   // Returns the newest version, or null if there is none.
@@ -125,13 +129,18 @@ class ConfigHistory {
   // limits.
   [[nodiscard]] ConfigChange append(const std::vector<ItemEdit>& edits, Instant at,
                                     std::string author, std::string summary) const;
-  // Returns the history as it will be after the change.
-  [[nodiscard]] ConfigHistory with(const ConfigChange& change) const;
+  // Returns the history as it will be after the change. If the change's `edits` are given, their
+  // contents are known to the result.
+  [[nodiscard]] ConfigHistory with(const ConfigChange& change,
+                                   const std::vector<ItemEdit>& edits = {}) const;
 
  private:
+  std::string cut_into_blocks(std::string_view text, std::string_view old_hashes,
+                              std::map<std::string, std::string_view>& blocks) const;
   void delete_oldest(const ConfigVersion& next, ConfigChange& change) const;
 
   ConfigEntries entries_;
+  ContentsByHash known_;
   std::vector<ConfigVersion> versions_;  // The oldest first.
 };
 

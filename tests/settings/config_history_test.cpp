@@ -1,5 +1,7 @@
 #include "settings/config_history.hpp"
 
+#include <random>
+
 #include <doctest/doctest.h>
 
 namespace tandemq {
@@ -47,6 +49,30 @@ TEST_CASE("deleting one of many users adds at most two blocks") {
     history = history.with(next);
     CHECK(*history.content("passwd") == users);
   }
+}
+
+TEST_CASE("after any edits, the blocks are those of the whole text, and the history keeps them") {
+  std::mt19937 random(1);
+  std::string text = many_users(3'000);
+  ConfigHistory history({});
+  std::vector<std::string> texts;
+  for (int round = 0; round < 40; ++round) {
+    for (auto count = random() % 3 + 1; count > 0; --count) {
+      const std::size_t at = random() % 3 == 0 ? text.size() : random() % (text.size() + 1);
+      const std::size_t removed = random() % 5 == 0 ? random() % kConfigBlockMax : random() % 200;
+      const std::size_t added = random() % 5 == 0 ? random() % kConfigBlockMax : random() % 200;
+      text.replace(at, removed, text.substr(random() % (text.size() + 1), added));
+    }
+    if (round % 10 == 9) text = texts.at(random() % texts.size());
+    texts.push_back(text);
+    history = history.with(change_of(history, text));
+    const ConfigHistory empty({});
+    const ConfigHistory whole = empty.with(change_of(empty, text));
+    REQUIRE(history.item("passwd")->hash == whole.item("passwd")->hash);
+    REQUIRE(history.item("passwd")->blocks == whole.item("passwd")->blocks);
+  }
+  for (const ConfigVersion& version : history.versions())
+    CHECK(*history.content(*version.find("passwd")).value() == texts.at(version.number - 1));
 }
 
 TEST_CASE("the oldest versions go with their blocks, and so do those of an interrupted change") {
