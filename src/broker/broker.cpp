@@ -277,6 +277,12 @@ void Broker::disconnect_clients(Instant now, Effects& effects) {
   });
 }
 
+void Broker::replace_users(std::shared_ptr<const Access> access) {
+  revoke_all_routes(context_);
+  context_.policy.access = std::move(access);
+  context_.logins.throttle = {};
+}
+
 void Broker::reload(const Config& config, std::shared_ptr<const Access> access, Instant now,
                     Effects& effects) {
   revoke_all_routes(context_);

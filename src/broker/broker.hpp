@@ -75,6 +75,9 @@ class Broker {
   // those that were accepted earlier stay.
   void reload(const Config& config, std::shared_ptr<const Access> access, Instant now,
               Effects& effects);
+  // Does the same if `access` differs only in its users. They matter only to logins, so no
+  // connection or subscription is checked again. The caller disconnects removed users.
+  void replace_users(std::shared_ptr<const Access> access);
 
   // These give access to admin commands, which read everything and make changes only through the
   // rules (broker/operate.hpp).

@@ -385,12 +385,13 @@ void Node::reload(bool force, Reloaded reloaded) {
   });
 }
 
-std::vector<std::string> Node::apply_new_config(Primary* primary) {
+std::vector<std::string> Node::apply_new_config(Primary* primary, bool only_users) {
   if (pair_) pair_->reload();
   server_->set_limits();
   alerts_.configure(config_);
   memory_guard_.set_max(config_.memory.max_bytes);
-  if (primary != nullptr)
+  if (primary != nullptr && only_users) primary->broker().replace_users(settings_.access);
+  if (primary != nullptr && !only_users)
     primary->broker().reload(with_clients_max(config_), settings_.access, clock_.now(),
                              primary->effects());
   admin_->set_certificate();

@@ -74,8 +74,8 @@ class Node {
 
   // ---- For the ConfigService.
   // Applies a changed Configuration::in_force to all parts, and returns lines for the operator.
-  // `primary` is null if this node does not lead.
-  std::vector<std::string> apply_new_config(Primary* primary);
+  // `primary` is null if this node does not lead. `only_users` is differs_only_in_users().
+  std::vector<std::string> apply_new_config(Primary* primary, bool only_users = false);
   // Makes `wanted` the active bridges, and returns lines about the messages that this affects. Only
   // for a primary, in the step that records a version.
   std::vector<std::string> apply_bridges(const std::vector<BridgeSettings>& wanted, Instant now);

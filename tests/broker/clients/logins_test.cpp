@@ -122,7 +122,13 @@ TEST_CASE("a reload keeps what is known of the passwords that stay") {
 TEST_CASE("a password that is changed while the old one is checked lets in by the new one only") {
   Lab lab(quiet(), with_bob());
   Client& client = begin(lab, "secret");
-  reload(lab, line_of("bob", "new"));
+  SUBCASE("by a reload") {
+    reload(lab, line_of("bob", "new"));
+  }
+  SUBCASE("by a change of only the users") {
+    lab.primary().broker().replace_users(
+        std::make_shared<const Access>(with_users(line_of("bob", "new"))));
+  }
   client.verify_password();
   CHECK(client.next().empty());
   client.verify_password();
