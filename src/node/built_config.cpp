@@ -89,16 +89,29 @@ LocalConfigRef read_local_config(Config config) {
   return std::make_shared<const LocalConfig>(std::move(local));
 }
 
+// An item that is set or unset changes auth.password_file too.
+bool differs_only_in_users(const BuiltConfig& one, const BuiltConfig& other) {
+  const auto matches = [](const auto& item, const auto& other_item) {
+    return item == other_item || (kind_of_item(item.first) == ItemKind::users &&
+                                  !item.second.empty() && !other_item.second.empty());
+  };
+  return one.local == other.local && std::ranges::equal(one.hashes, other.hashes, matches);
+}
+
 Result<BuiltConfig> build_config(const LocalConfigRef& local, const ConfigHistory& history,
                                  const BuiltConfig& last) {
-  BuiltConfig built{last.settings, last.certificates, local, hashes_in_force(*local, history),
-                    history.stamp()};
+  BuiltConfig built{
+      last.settings,   last.certificates, local,      hashes_in_force(*local, history),
+      history.stamp(), last.contents,     last.parsed};
   if (local == last.local && built.hashes == last.hashes) return built;
   Config config = local->config;
   FileContents files = local->files;
   if (const ConfigVersion* const version = history.newest()) {
-    auto applied = history.contents(*version).and_then(
-        [&](const ItemContents& items) { return apply_items(items, config, files); });
+    built.contents.clear();
+    auto applied = history.contents(*version).and_then([&](const ItemContents& items) {
+      for (const auto& [name, content] : items) built.contents[version->find(name)->hash] = content;
+      return apply_items(items, config, files);
+    });
     if (!applied) return tl::unexpected(std::move(applied.error()));
   } else if (!config.bridge_file.empty()) {
     const auto bridges = files.read(config.bridge_file).and_then([&](const std::string& text) {
@@ -107,13 +120,13 @@ Result<BuiltConfig> build_config(const LocalConfigRef& local, const ConfigHistor
     if (!bridges) return failure("bridge.file: " + bridges.error().text);
   }
   if (local == last.local) {
-    auto access = load_access(config, files);
+    auto access = load_access(config, files, &built.parsed);
     if (!access) return tl::unexpected(std::move(access.error()));
     built.settings.config = config;
     built.settings.access = std::move(*access);
     renew_digests(built.settings, files);
   } else {
-    auto settings = load_settings(config, files);
+    auto settings = load_settings(config, files, &built.parsed);
     if (!settings) return tl::unexpected(std::move(settings.error()));
     built.settings = std::move(*settings);
   }
@@ -139,7 +152,7 @@ Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRe
     proposal.change = history.append(proposal.edits, request.at, std::move(request.author),
                                      describe_edits(history, proposal));
   }
-  auto built = build_config(local, history.with(proposal.change), last);
+  auto built = build_config(local, history.with(proposal.change, proposal.edits), last);
   if (!built) return tl::unexpected(std::move(built.error()));
   // Local and shared settings may be valid separately and still conflict.
   std::vector<Finding> findings = check_config(built->settings.config);

@@ -7,6 +7,7 @@
 #include "base/result.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "config/file_contents.hpp"
+#include "net/access_loader.hpp"
 #include "net/tls/certificates.hpp"
 #include "pair/node_settings.hpp"
 #include "settings/config_history.hpp"
@@ -40,7 +41,13 @@ struct BuiltConfig {
   LocalConfigRef local;                       // Null before the first build.
   std::map<std::string, std::string> hashes;  // The hashes of the active items, by name.
   std::uint64_t stamp = 0;                    // See stamp_of().
+  // The next version reuses these, as far as it leaves them unchanged.
+  ContentsByHash contents{};
+  AccessFiles parsed{};
 };
+
+// Returns whether nothing differs but the users in the password files, if anything does.
+bool differs_only_in_users(const BuiltConfig& one, const BuiltConfig& other);
 
 // Builds the settings, users, access rules and TLS contexts of the newest version in `history`.
 // Items that the history lacks come from `local`. TLS ticket keys and all unchanged parts are

@@ -77,13 +77,14 @@ const std::string& ConfigService::problem() const {
 
 Result<ConfigService::View> ConfigService::read_view() {
   const auto read = [this] {
-    return std::tuple(configuration_.in_force, parts_.entries.snapshot(), parts_.runner.leads(),
+    return std::tuple(configuration_.in_force, parts_.entries, parts_.runner.leads(),
                       parts_.runner.clock().now(),
                       has_caught_up(parts_.node.pair(), configuration_.in_force.settings.config));
   };
   return ask_core(parts_.io, read).map([](auto seen) {
-    auto& [in_force, snapshot, leads, now, is_caught_up] = seen;
-    return View{std::move(in_force), ConfigHistory(snapshot), leads, now, is_caught_up};
+    auto& [in_force, entries, leads, now, is_caught_up] = seen;
+    ConfigHistory history(std::move(entries), in_force.contents);
+    return View{std::move(in_force), std::move(history), leads, now, is_caught_up};
   });
 }
 
@@ -176,7 +177,7 @@ Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
   const bool proposes = configuration_.has_start_edits || parts_.entries.version() == 0;
   lead_edits_.clear();
   if (!proposes && stamp_of(parts_.entries) == in_force.stamp) return {};
-  const ConfigHistory history(parts_.entries.snapshot());
+  const ConfigHistory history(parts_.entries, in_force.contents);
   const auto put_in_force = [&](BuiltConfig& built) {
     std::swap(in_force, built);
     parts_.node.apply_new_config(nullptr);
@@ -369,7 +370,8 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
   const auto swapped = std::make_shared<Swapped>(std::move(built), Lines());
   const auto swap = [this, swapped](Primary* primary) {
     std::swap(configuration_.in_force, swapped->first);
-    swapped->second = parts_.node.apply_new_config(primary);
+    swapped->second = parts_.node.apply_new_config(
+        primary, differs_only_in_users(configuration_.in_force, swapped->first));
   };
   const auto respond = [reply, swapped] { reply(std::move(*swapped)); };
   const auto refuse = [reply] { reply(failure(kRoleChanged)); };
