@@ -9,6 +9,7 @@
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "settings/config_items.hpp"
+#include "settings/local_copies.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -106,20 +107,25 @@ Result<std::string> pull_file(const Json& row, const AdminClient& client, bool d
 
 }  // namespace
 
-Result<PulledFiles> pull_files(const AdminClient& client, bool discard) {
+Result<PulledFiles> pull_files(const AdminClient& client, bool discard, bool skips_large) {
   const auto lock =
       Descriptor::open(parent_directory(client.socket_path()), O_RDONLY | O_DIRECTORY);
   if (!lock_for_pull(lock)) return failure("Another 'tandemqctl config pull' is still running.");
   PulledFiles pulled;
   std::set<std::string> tried;  // Each entry is a path and a version.
+  Json arguments = skips_large ? Json{{"skip_large", true}} : Json::object();
   // The last round writes nothing: it lets the broker see the new files.
   for (int round = 0; round < kPullRoundsMax; ++round) {
     const bool discards = discard && round == 0;
-    const auto rows = client.ask_rows("config outdated", Json{{"discard", discards}});
+    arguments["discard"] = discards;
+    const auto rows = client.ask_rows("config outdated", arguments);
     if (!rows) return tl::unexpected(rows.error());
     const std::size_t before = tried.size();
     for (const Json& row : *rows) {
       if (!tried.insert(text_of(row, "path") + json_text(part_of(row, "version"))).second) continue;
+      // A large file is written only once, or the pull would chase a series of changes.
+      if (get_payload(row, "payload").value_or("").size() > kLargeFileSize)
+        arguments["keep_large"] = true;
       const auto line = pull_file(row, client, discards);
       if (!line) pulled.errors.push_back(line.error().text);
       if (line && !line->empty()) pulled.lines.push_back(*line);
@@ -130,7 +136,7 @@ Result<PulledFiles> pull_files(const AdminClient& client, bool discard) {
 }
 
 void pull_after_change(const AdminClient& client) {
-  const auto pulled = pull_files(client, false);
+  const auto pulled = pull_files(client, false, true);
   if (!pulled) return print_note("The files of this node were not updated: " + pulled.error().text);
   for (const std::string& error : pulled->errors) print_note(error);
 }

@@ -26,9 +26,10 @@ struct PulledFiles {
 // Rewrites this node's outdated files from the shared configuration, and returns a message for
 // each. With `discard`, locally edited files are replaced too. Content that is in no stored version
 // is saved as NAME.old. Fails if the broker does not respond or another pull is running.
-Result<PulledFiles> pull_files(const AdminClient& client, bool discard);
+Result<PulledFiles> pull_files(const AdminClient& client, bool discard, bool skips_large = false);
 // Rewrites this node's outdated files after a command has changed the shared configuration. Writes
-// failures to the standard error.
+// failures to the standard error. Files beyond kLargeFileSize are left to the next full pull, which
+// the broker requests.
 void pull_after_change(const AdminClient& client);
 
 // Reads a regular file without following a link in its last component. Returns nullopt if the file

@@ -12,6 +12,8 @@
 #include "settings/managed_items.hpp"
 
 #include <algorithm>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 namespace tandemq {
@@ -61,7 +63,7 @@ std::string describe_edits(const ConfigHistory& history, ConfigProposal& proposa
 
 }  // namespace
 
-LocalConfigRef read_local_config(Config config) {
+LocalConfigRef read_local_config(Config config, bool skips_large) {
   LocalConfig local{std::move(config), {}, {}};
   for (auto& [name, content] : item_settings(local.config))
     local.copies.push_back({name, {}, content, hash_of(content)});
@@ -71,11 +73,18 @@ LocalConfigRef read_local_config(Config config) {
                        local.config.listeners.end());
   std::map<std::string, Result<ItemContent>> read = {{"", nullptr}};
   for (const std::string& path : shared_files(all)) {
+    if (std::error_code error;
+        skips_large && std::filesystem::file_size(path, error) > kLargeFileSize && !error)
+      continue;
     const auto& content =
         read.emplace(path, read_service_file(path).map(make_content)).first->second;
     if (content) local.files.put(path, *content);
   }
   for (ItemFile& file : item_files(local.config)) {
+    if (!read.contains(file.path)) {
+      local.is_complete = false;
+      continue;
+    }
     const Result<ItemContent>& content = read.at(file.path);
     LocalCopy copy{std::move(file.name), std::move(file.path), content.value_or(nullptr), {}};
     copy.hash = hash_of(copy.content);

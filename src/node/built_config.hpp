@@ -29,11 +29,12 @@ struct LocalConfig {
   std::vector<LocalCopy> copies;  // One per item, not yet compared with the history.
   // Every readable file that `config` names, so that a new version does not apply other edits.
   FileContents files;
+  bool is_complete = true;  // False if `copies` lacks a large file.
 };
 using LocalConfigRef = std::shared_ptr<const LocalConfig>;
 // Reads the files that `config` names, and returns their contents together with it. An unreadable
-// file is noted in its LocalCopy.
-LocalConfigRef read_local_config(Config config);
+// file is noted in its LocalCopy. With `skips_large`, files beyond kLargeFileSize are left out.
+LocalConfigRef read_local_config(Config config, bool skips_large = false);
 
 struct BuiltConfig {
   NodeSettings settings;

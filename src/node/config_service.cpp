@@ -23,7 +23,8 @@ namespace {
 
 constexpr Milliseconds kVersionPoll = 100ms;
 constexpr Milliseconds kRebuildAfter = 5s;
-constexpr Milliseconds kFlushTimeout = 20s;  // Longer than the usual replication.timeout_ms.
+constexpr Milliseconds kLargeReviewInterval = 5s;  // See kLargeFileSize.
+constexpr Milliseconds kFlushTimeout = 20s;        // Longer than the usual replication.timeout_ms.
 constexpr int kStartAttemptsMax = 5;
 constexpr Milliseconds kStartRetryAfter = 2s;
 constexpr const char* kRoleChanged = "The role of this node is changing. Try again in a moment.";
@@ -61,6 +62,7 @@ ConfigService::ConfigService(Parts parts)
     : parts_(std::move(parts)),
       configuration_(parts_.configuration),
       timer_(parts_.io),
+      review_timer_(parts_.io),
       managed_timer_(parts_.io) {
   worker_.start("configuration");
 }
@@ -219,11 +221,13 @@ void ConfigService::note_lead() {
 
 // ---------------------------------------------------------------- this node's copies
 
-Result<std::vector<LocalCopy>> ConfigService::review_files(const View& view) {
+Result<std::vector<LocalCopy>> ConfigService::review_files(const View& view, bool skips_large) {
   const LoadedConfig loaded = configuration_.reread();
   if (any_error(loaded.findings)) return failure(report_of(loaded.findings));
-  const auto local = read_local_config(merged(view.in_force.local->config, loaded.config));
+  const auto local =
+      read_local_config(merged(view.in_force.local->config, loaded.config), skips_large);
   std::vector<LocalCopy> reviewed = configuration_.review(*local, view.history);
+  if (!local->is_complete) return reviewed;
   if (const auto edits = edits_of(reviewed, view.history, false); edits && edits->empty())
     asio::post(parts_.io, [this] {
       if (configuration_.refusal.is_about_copies) configuration_.refusal = {};
@@ -231,9 +235,17 @@ Result<std::vector<LocalCopy>> ConfigService::review_files(const View& view) {
   return reviewed;
 }
 
+// Putting off a review is safe: until the next one, an unedited copy still equals its base.
 void ConfigService::review_later() {
-  const auto job = [this](const View& view) {
+  const auto job = [this](const View& view) -> Result<void> {
+    const auto now = std::chrono::steady_clock::now();
+    if (now < review_at_) {
+      asio::post(parts_.io, [this, at = review_at_] { review_again(at); });
+      return {};
+    }
     return review_files(view).and_then([&](const std::vector<LocalCopy>& reviewed) {
+      if (std::ranges::any_of(reviewed, &LocalCopy::is_large))
+        review_at_ = now + kLargeReviewInterval;
       const auto is_due = [&](const LocalCopy& copy) { return needs_pull(copy, view.history); };
       if (std::ranges::none_of(reviewed, is_due)) return Result<void>();
       return request_pull(view.in_force.settings.config.admin_socket);
@@ -241,6 +253,13 @@ void ConfigService::review_later() {
   };
   post<void>(job, [this](const Result<void>& done) {
     if (!done) parts_.log->warn("outdated files are not updated: {}", done.error().text);
+  });
+}
+
+void ConfigService::review_again(std::chrono::steady_clock::time_point at) {
+  review_timer_.expires_at(at);
+  review_timer_.async_wait([this](const asio::error_code& error) {
+    if (!error) review_later();
   });
 }
 

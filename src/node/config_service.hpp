@@ -14,6 +14,7 @@
 #include "node/configuration.hpp"
 #include "os/worker_thread.hpp"
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -114,6 +115,7 @@ class ConfigService {
   void watch();
   void follow();
   void apply_start_edits();
+  void review_again(std::chrono::steady_clock::time_point at);
   void poll_managed(Milliseconds delay);
 
   // ---- The worker.
@@ -124,7 +126,7 @@ class ConfigService {
   Result<void> record_block(const ConfigPut& block);
   Result<Outcome> send_to_primary(const std::vector<ItemEdit>& edits, const std::string& author);
   Result<Lines> install(BuiltConfig built, const ConfigProposal* recorded);
-  Result<std::vector<LocalCopy>> review_files(const View& view);
+  Result<std::vector<LocalCopy>> review_files(const View& view, bool skips_large = false);
   void review_later();
 
   // ---- The worker; config_service_commands.cpp.
@@ -151,8 +153,10 @@ class ConfigService {
   Instant start_edits_at_;            // When to try the edits of the start; never while they run.
   int start_attempts_ = 0;
   std::string managed_problem_;
-  std::string save_error_;  // The worker's last error in save_bases().
+  std::string save_error_;                           // The worker's last error in save_bases().
+  std::chrono::steady_clock::time_point review_at_;  // The worker reviews no files before this.
   asio::steady_timer timer_;
+  asio::steady_timer review_timer_;
   asio::steady_timer managed_timer_;
   WorkerThread worker_;  // Declared last, because it uses the members above.
 };

@@ -21,6 +21,7 @@
 #include "settings/config_history.hpp"
 #include "settings/item_changes.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -29,8 +30,14 @@
 
 namespace tandemq {
 
+// Bytes; about 9,000 users. Reading and rewriting a larger copy costs far more than a change does,
+// so that happens only once for a series of changes.
+inline constexpr std::size_t kLargeFileSize = 1U << 20U;
+
 struct LocalCopy {
   enum class State : std::uint8_t { current, outdated, edited, conflict, unreadable, managed };
+
+  [[nodiscard]] bool is_large() const { return content && content->size() > kLargeFileSize; }
 
   std::string name;
   std::string path;  // Empty for a setting, and for a file that the settings do not name.

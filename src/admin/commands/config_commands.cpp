@@ -159,7 +159,9 @@ constexpr Command kConfigCommands[] = {
      .effect = Effect::grants_access,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {flag("discard", "Include edited files.")},
+     .arguments = {flag("discard", "Include edited files."),
+                   flag("skip_large", "Do not read files of more than 1 MB."),
+                   flag("keep_large", "Read such files, but do not return them.")},
      .columns = {{"name", "ITEM"}, {"version", "VERSION"}}},
 
     {.name = "config commit",

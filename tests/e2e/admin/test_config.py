@@ -123,6 +123,39 @@ def test_an_edit_of_an_outdated_acl_is_refused_until_it_is_repeated_on_the_curre
     assert [row["author"] for row in versions(b)] == ["start of a", "reload on a", "reload on b"]
 
 
+@pytest.mark.once
+def test_a_large_file_is_rewritten_later_and_undoes_nothing_after_a_crash(plant):
+    a, b = plant.a, plant.b
+    entry = login("")
+    append(plant.file(a, "passwd"), "".join(f"device-{i}{entry}" for i in range(9000)))
+    reload(a)
+    plant.pair.await_equal()
+    ctl_of(b).text("config", "pull")
+    stale = plant.file(a, "passwd").read_text()
+    with as_user(a, "carl") as carl, as_user(a, "anna") as anna:
+        ctl_of(a).text("passwd", "delete", "carl")
+        carl.expect(wire.DISCONNECT, reason=0x98)
+        ctl_of(a).text("passwd", "set", "dora", "--kind=scram", input=b"dora-password")
+        anna.publish("hall/1", b"still here", qos=1)
+    plant.pair.until((a.directory / "config-outdated").exists, "the deferred request for a pull")
+    assert [plant.file(node, "passwd").read_text() == stale for node in (a, b)] == [True, True]
+
+    for _ in range(2):
+        plant.pair.await_sync()
+        plant.pair.kill()
+        plant.pair.launch()
+        plant.pair.await_sync()
+        for node in (a, b):
+            assert "is outdated" in reload(node)
+        assert logs_in(plant.pair.primary, "dora") and not logs_in(plant.pair.primary, "carl")
+    assert len(versions(a)) == 4
+    for node in (a, b):
+        ctl_of(node).text("config", "pull", "--keep-edits")
+        assert states(node) == {} and "carl" not in plant.file(node, "passwd").read_text()
+    append(plant.file(b, "passwd"), login("emil"))
+    assert "added emil" in reload(b)
+
+
 @pytest.mark.parametrize("is_emptied", [False, True])
 def test_a_user_deleted_while_the_standby_is_off_stays_deleted(plant, is_emptied):
     a, b = plant.a, plant.b
