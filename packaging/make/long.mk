@@ -45,9 +45,9 @@ long-failovers:
 	$(STEP) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
 long-budgets:
 	$(STEP) packaging/install_deps <(echo valgrind)
-	$(call each_step,$(BENCH_SCRIPT),balancer bookkeeping config_change console_strangers scrub \
-	  slow_devices slow_line sparkplug stalled_disk stop upgrades)
-	$(call each_step,$(BENCH_SCRIPT),retained_pictures work_queue)
+	$(call each_step,$(BENCH_SCRIPT),balancer bookkeeping broadcasts config_change console_strangers \
+	  new_user retained_pictures scrub slow_devices slow_line sparkplug stalled_disk start stop \
+	  upgrades work_queue)
 long-bench:
 	$(call each_step,tests/bench/run --%,hostile replicated kafka)
 long-bridges:
