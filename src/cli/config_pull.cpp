@@ -9,7 +9,6 @@
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "settings/config_items.hpp"
-#include "settings/local_copies.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -70,12 +69,18 @@ Result<UnixUser> writer_of(const std::string& name, const std::string& path,
 Result<std::string> write_offered(const Json& row, const std::string& path, bool discard) {
   if (std::error_code error; std::filesystem::is_symlink(path, error))
     return std::string("outdated, and left alone because it is a symbolic link");
-  const auto content = get_payload(row, "payload");
+  auto content = get_payload(row, "payload");
   if (!content) return tl::unexpected(content.error());
   const auto old = read_plain_file(path);
   if (!old) return tl::unexpected(old.error());
   const bool is_as_seen = (*old ? sha256(**old) : "") == get_payload(row, "hash");
   if (!is_as_seen && !discard) return std::string();
+  if (*old && row.contains("kept_head")) {
+    const std::string_view kept = **old;
+    const std::size_t tail = std::min(kept.size(), row.value("kept_tail", std::size_t{0}));
+    content->insert(0, kept.substr(0, row.value("kept_head", std::size_t{0})));
+    content->append(kept.substr(kept.size() - tail));
+  }
   const bool saves = *old && !(is_as_seen && row.value("in_history", false));
   // A bridge file may have been readable by all until the console put a password into it.
   const bool is_private = text_of(row, "name") == kBridgesItem && has_bridge_secret(*content);
@@ -118,14 +123,17 @@ Result<PulledFiles> pull_files(const AdminClient& client, bool discard, bool ski
   for (int round = 0; round < kPullRoundsMax; ++round) {
     const bool discards = discard && round == 0;
     arguments["discard"] = discards;
-    const auto rows = client.ask_rows("config outdated", arguments);
+    arguments["trim_large"] = !discards;  // A discarded file need not be as the broker saw it.
+    auto rows = client.ask_rows("config outdated", arguments);
+    // After an upgrade, the running broker may not know the options for large files yet.
+    if (!rows && rows.error().text.find("has no argument") != std::string::npos)
+      rows = client.ask_rows("config outdated", Json{{"discard", discards}});
     if (!rows) return tl::unexpected(rows.error());
     const std::size_t before = tried.size();
     for (const Json& row : *rows) {
       if (!tried.insert(text_of(row, "path") + json_text(part_of(row, "version"))).second) continue;
       // A large file is written only once, or the pull would chase a series of changes.
-      if (get_payload(row, "payload").value_or("").size() > kLargeFileSize)
-        arguments["keep_large"] = true;
+      if (row.contains("kept_head")) arguments["keep_large"] = true;
       const auto line = pull_file(row, client, discards);
       if (!line) pulled.errors.push_back(line.error().text);
       if (line && !line->empty()) pulled.lines.push_back(*line);

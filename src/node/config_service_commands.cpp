@@ -165,6 +165,18 @@ Result<ConfigService::Lines> describe_losses(Runner& runner, const ConfigProposa
   return lines;
 }
 
+// Returns `content` without the bytes with which `old` begins and ends too, and adds their counts
+// to the row. Sending a whole file as JSON costs many times more than writing it.
+std::string_view trim_unchanged(std::string_view content, std::string_view old, Json& row) {
+  const std::size_t head = common_prefix_size(content, old);
+  content.remove_prefix(head);
+  old.remove_prefix(head);
+  const auto last = std::mismatch(content.rbegin(), content.rend(), old.rbegin(), old.rend()).first;
+  const auto tail = static_cast<std::size_t>(last - content.rbegin());
+  row.update({{"kept_head", head}, {"kept_tail", tail}});
+  return content.substr(0, content.size() - tail);
+}
+
 tl::unexpected<Error> unchanged(const Error& error) {
   return failure(std::string(ConfigService::kUnchanged) + error.text);
 }
@@ -289,7 +301,9 @@ Result<ConfigRows> ConfigService::list_outdated(const View& view, const Json& ar
                                        {"in_history", in_history},
                                        {"version", view.history.number()}});
     put_payload(row, "hash", copy.hash);
-    put_payload(row, "payload", *view.history.content(copy.name));
+    const ItemContent content = view.history.content(copy.name);
+    const bool trims = copy.is_large() && arguments.value("trim_large", false);
+    put_payload(row, "payload", trims ? trim_unchanged(*content, *copy.content, row) : *content);
   }
   for (const LocalCopy& copy : *reviewed)
     if (copy.state == LocalCopy::State::managed && !copy.path.empty())

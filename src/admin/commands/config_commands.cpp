@@ -161,7 +161,8 @@ constexpr Command kConfigCommands[] = {
      .response = Response::rows,
      .arguments = {flag("discard", "Include edited files."),
                    flag("skip_large", "Do not read files of more than 1 MB."),
-                   flag("keep_large", "Read such files, but do not return them.")},
+                   flag("keep_large", "Read such files, but do not return them."),
+                   flag("trim_large", "Return them without the bytes that stay at both ends.")},
      .columns = {{"name", "ITEM"}, {"version", "VERSION"}}},
 
     {.name = "config commit",

@@ -154,6 +154,11 @@ def test_a_large_file_is_rewritten_later_and_undoes_nothing_after_a_crash(plant)
         assert states(node) == {} and "carl" not in plant.file(node, "passwd").read_text()
     append(plant.file(b, "passwd"), login("emil"))
     assert "added emil" in reload(b)
+    ctl_of(a).text("passwd", "delete", "device-4500")
+    for node in (a, b):
+        plant.pair.await_equal()
+        ctl_of(node).text("config", "pull", "--keep-edits")
+        assert states(node) == {}
 
 
 @pytest.mark.parametrize("is_emptied", [False, True])
