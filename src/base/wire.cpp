@@ -33,8 +33,11 @@ std::uint32_t Reader::long_variable_u32() {
 
 std::uint64_t Reader::long_varint() {
   constexpr std::size_t kBytesMax = 10;  // The last one has room for one bit.
+  const std::size_t size = std::min(rest_.size(), kBytesMax);
   std::uint64_t value = 0;
-  for (std::size_t i = 0; i < std::min(rest_.size(), kBytesMax); ++i) {
+#pragma GCC unroll 10  // A start reads millions of ids and times.
+  for (std::size_t i = 0; i < kBytesMax; ++i) {
+    if (i == size) break;
     const std::uint64_t byte = static_cast<std::uint8_t>(rest_[i]);
     value |= (byte & 0x7FU) << (7 * i);
     if (byte >= 0x80U) continue;
@@ -44,12 +47,6 @@ std::uint64_t Reader::long_varint() {
   }
   fail();
   return 0;
-}
-
-ByteView Reader::varint_bytes() {
-  const std::uint64_t size = varint();
-  if (size > rest_.size()) fail();
-  return bytes(ok_ ? static_cast<std::size_t>(size) : 0);
 }
 
 void Writer::u16(std::uint16_t value) {

@@ -71,6 +71,12 @@ inline ByteView Reader::u16_bytes() {
   return bytes(size);
 }
 
+inline ByteView Reader::varint_bytes() {
+  const std::uint64_t size = varint();
+  if (size > rest_.size()) fail();
+  return bytes(ok_ ? static_cast<std::size_t>(size) : 0);
+}
+
 inline ByteView Reader::remaining() {
   return bytes(rest_.size());
 }

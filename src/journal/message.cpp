@@ -34,20 +34,38 @@ void write_message(StagedWriter& writer, const Message& message) {
   if (message.via) writer.varint_bytes(*message.via);
 }
 
-Message read_message(Reader& reader) {
-  Message message;
-  message.id = static_cast<MessageId>(reader.varint());
+MessageView read_message_view(Reader& reader) {
+  const auto id = static_cast<MessageId>(reader.varint());
   const std::uint8_t flags = reader.u8();
-  message.qos = read_qos(reader, flags & 0x03U);
-  message.retain = (flags & kRetain) != 0;
-  message.published_at = read_instant(reader);
-  message.expires_at = read_instant(reader);
-  message.topic = std::string(reader.varint_bytes());
-  message.payload = std::string(reader.varint_bytes());
-  message.forwarded = reader.varint_bytes();
-  message.publisher = reader.varint_bytes();
-  if ((flags & kVia) != 0) message.via = std::make_shared<const std::string>(reader.varint_bytes());
-  return message;
+  const bool has_via = (flags & kVia) != 0;
+  return {.id = id,
+          .qos = read_qos(reader, flags & 0x03U),
+          .retain = (flags & kRetain) != 0,
+          .published_at = read_instant(reader),
+          .expires_at = read_instant(reader),
+          .topic = reader.varint_bytes(),
+          .payload = reader.varint_bytes(),
+          .forwarded = reader.varint_bytes(),
+          .publisher = reader.varint_bytes(),
+          .has_via = has_via,
+          .via = has_via ? reader.varint_bytes() : ByteView()};
+}
+
+Message MessageView::copy() const {
+  return {.id = id,
+          .qos = qos,
+          .retain = retain,
+          .published_at = published_at,
+          .expires_at = expires_at,
+          .topic = std::string(topic),
+          .payload = std::string(payload),
+          .forwarded = std::string(forwarded),
+          .publisher = std::string(publisher),
+          .via = has_via ? std::make_shared<const std::string>(via) : nullptr};
+}
+
+Message read_message(Reader& reader) {
+  return read_message_view(reader).copy();
 }
 
 }  // namespace tandemq

@@ -47,6 +47,26 @@ struct Message {
 
 using MessageRef = std::shared_ptr<const Message>;
 
+// The stored fields of a Message, which refer to the bytes that they were read from.
+struct MessageView {
+  MessageId id = MessageId::none;
+  mqtt::QoS qos = mqtt::QoS::at_most_once;
+  bool retain = false;
+  Instant published_at;
+  Instant expires_at;
+  ByteView topic;
+  ByteView payload;
+  ByteView forwarded;
+  ByteView publisher;
+  bool has_via = false;
+  ByteView via;
+
+  [[nodiscard]] std::size_t size() const {
+    return topic.size() + payload.size() + forwarded.size();
+  }
+  [[nodiscard]] Message copy() const;
+};
+
 // The publisher of an operator's message, whether or not it is retained.
 inline constexpr const char* kOperatorPublisher = "tandemqctl";
 
@@ -59,6 +79,8 @@ class StagedWriter;
 
 void write_message(Writer& writer, const Message& message);
 void write_message(StagedWriter& writer, const Message& message);
-Message read_message(Reader& reader);  // Check reader.ok() afterwards.
+// Read a message. Check reader.ok() afterwards.
+MessageView read_message_view(Reader& reader);
+Message read_message(Reader& reader);
 
 }  // namespace tandemq

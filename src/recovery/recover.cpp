@@ -27,12 +27,14 @@ class Recoverer {
 
   Recovery run() {
     load_position();
+    list_retained();
     for (std::size_t i = 1; i < kTableCount; ++i) load(static_cast<Table>(i));
+    state_.keep_bodies_within(options_.message_cache_bytes);
     state_.finish_restore();
     replay();
     // After a gap in the log, a stored message may have no known receiver.
     if (!result_.damage.empty()) state_.finish_restore();
-    result_.broken = state_.check();
+    if (options_.checks_invariants) result_.broken = state_.check();
     return std::move(result_);
   }
 
@@ -55,48 +57,39 @@ class Recoverer {
     if (!result_.damage.empty()) result_.position.lsn = store_.first_lsn() - 1;
   }
 
+  // Errors are left to load(), which reads the table again.
+  void list_retained() {
+    static_cast<void>(store_.read_table(Table::retained, [this](ByteView key, ByteView value) {
+      if (const auto ids = read_retained_row(key, value))
+        retained_.insert(retained_.end(), ids->begin(), ids->end());
+      return true;
+    }));
+  }
+
   void load(Table table) {
     std::uint64_t count = 0;
     const std::string title(name(table));
-    std::vector<TableRow> evicted;
     state_.reserve(table, store_.estimated_rows(table));
     const auto read = store_.read_table(table, [&](ByteView key, ByteView value) {
-      if (table == Table::retained && !evicted_of(key, value).empty()) {
-        evicted.push_back({table, std::string(key), std::string(value)});
-      } else {
-        restore(table, key, value);
-      }
+      restore(table, key, value);
       if (++count % kProgressEvery == 0)
         report_progress(fmt::format("loading {}: {}", title, count));
       return true;
     });
     if (!read) add({"table " + title, read.error().text, {}, read.error().cause});
-    for (const TableRow& row : evicted) restore_evicted(row);
-    state_.keep_bodies_within(options_.message_cache_bytes);
     result_.rows += count;
   }
 
   void restore(Table table, ByteView key, ByteView value) {
-    const bool full =
-        table == Table::messages && state_.body_bytes() >= options_.message_cache_bytes;
-    const auto restored =
-        full ? state_.restore_without_bodies(key, value) : state_.restore(table, key, value);
+    const bool has_room = state_.body_bytes() < options_.message_cache_bytes;
+    const auto needs_body = [this, has_room](MessageId id) {
+      return has_room || std::ranges::binary_search(retained_, id);
+    };
+    const auto restored = table == Table::messages ? state_.restore_messages(key, value, needs_body)
+                                                   : state_.restore(table, key, value);
     if (restored) return;
     const std::string where = fmt::format("{} row {}", name(table), format_key(key));
     add({where, restored.error().text, std::string(value), restored.error().cause});
-  }
-
-  // Returns the retained messages of this row whose bodies have left memory since they were read.
-  [[nodiscard]] std::vector<MessageId> evicted_of(ByteView key, ByteView value) const {
-    auto ids = read_retained_row(key, value).value_or(std::vector<MessageId>());
-    std::erase_if(ids, [this](MessageId id) { return !state_.holds(id) || state_.body(id); });
-    return ids;
-  }
-
-  void restore_evicted(const TableRow& row) {
-    const BodiesRead read = read_bodies(store_, evicted_of(row.key, row.value));
-    for (const MessageRef& message : read.bodies) state_.restore_body(message);
-    restore(row.table, row.key, row.value);
   }
 
   void replay() {
@@ -141,7 +134,15 @@ class Recoverer {
     if (result_.records % kEvictEvery == 0) state_.keep_bodies_within(options_.message_cache_bytes);
   }
 
+  // An import may retain a message that an earlier record has stored.
+  void read_body(MessageId id) {
+    if (state_.body(id) || !state_.holds(id)) return;
+    const BodiesRead read = read_bodies(store_, {id});
+    for (const MessageRef& body : read.bodies) state_.restore_body(body);
+  }
+
   void apply(const std::string& where, const Mutation& mutation) {
+    if (const auto* retained = std::get_if<RetainedSet>(&mutation)) read_body(retained->message);
     const std::string_view error = state_.validation_error(mutation);
     if (error.empty()) return state_.apply(mutation);
     std::string bytes;
@@ -158,6 +159,7 @@ class Recoverer {
   const Store& store_;
   State& state_;
   const RecoverOptions& options_;
+  std::vector<MessageId> retained_;  // The retained messages of the tables, in order.
   Recovery result_;
 };
 

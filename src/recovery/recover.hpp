@@ -4,9 +4,9 @@
 // of deleted, so that an operator can still inspect them.
 //
 // recover() builds a State from a Store. It loads the tables, replays the log after `tables_at`,
-// and runs State::check(). Unreadable or inconsistent data are set aside as Damage, and the rest is
-// loaded. The caller decides whether the node may serve then. Recovery writes nothing, and runs on
-// the thread that is going to own the State.
+// and may run State::check(). Unreadable or inconsistent data are set aside as Damage, and the rest
+// is loaded. The caller decides whether the node may serve then. Recovery writes nothing, and runs
+// on the thread that is going to own the State.
 #pragma once
 
 #include "base/result.hpp"
@@ -41,6 +41,8 @@ struct RecoverOptions {
   std::uint64_t message_cache_bytes = UINT64_MAX;
   // Called periodically: "loading messages: 1200000".
   std::function<void(const std::string&)> progress;
+  // Whether to run State::check(). It finds bugs, not damage, and visits everything once more.
+  bool checks_invariants = true;
 };
 
 // Loads the store's tables into `state`, and replays the log. Returns the position that it has

@@ -50,11 +50,14 @@ class MessageRow {
  private:
   friend class MessageTable;
   // kPacked is 0 unless the message is packed, and then its references plus one.
-  enum Column : std::size_t { kId, kExpiry, kSize, kDigest, kPacked, kColumnCount };
+  enum Column : std::size_t { kId, kExpiry, kSize, kPacked, kColumnCount };
 
+  [[nodiscard]] MessageSummary summary(std::size_t i) const;
   [[nodiscard]] PackedMessage packed(std::size_t i) const;
 
   PackedNumbers<kColumnCount> messages_;
+  // Empty until a message is packed. Digests are large and rarely read, so they are kept apart.
+  std::vector<std::uint64_t> digests_;
 };
 
 class MessageTable {
@@ -71,11 +74,15 @@ class MessageTable {
     return const_cast<MessageTable*>(this)->find_unpacked(id);
   }
   [[nodiscard]] bool holds(MessageId id) const;
+  // Returns holds(id), and remembers the row of a packed message. The next search within that row
+  // is then quick.
+  [[nodiscard]] bool seek(MessageId id);
   [[nodiscard]] std::size_t size() const { return unpacked_count_ + packed_count_; }
   [[nodiscard]] std::size_t packed_count() const { return packed_count_; }
   // Return the summary and the digest of a message, which must be in the table.
   [[nodiscard]] MessageSummary summary(MessageId id) const;
   [[nodiscard]] std::uint64_t digest(MessageId id) const;
+  [[nodiscard]] std::vector<MessageId> unreferenced() const;  // Visits every message.
 
   // Adds a message with its body, and without references.
   StoredMessage& add(const MessageRef& body);
@@ -108,7 +115,7 @@ class MessageTable {
   void add_row(MessageId first, const std::vector<MessageRef>& unpacked);
   // Appends a row with the key `first` after all others, and adds its messages in packed form.
   void add_row(MessageId first, const std::vector<PackedMessage>& packed);
-  void erase_row(Rows::iterator row) { rows_.erase(row); }
+  void erase_row(Rows::iterator row);
   // Drops the removed messages from the index of the row with the key `first`, and returns the ids
   // of those that remain. The result is empty if there is no such row.
   std::vector<MessageId> trim_row(MessageId first);
@@ -128,6 +135,8 @@ class MessageTable {
   static constexpr std::uint64_t kNeighbours = 1'024;  // Consecutive ids that share a part.
 
   Part& part_of(MessageId id) { return parts_[number(id) / kNeighbours % kParts]; }
+  // Returns the place of a packed message in this row, which may be null.
+  static Place find_packed_in(const MessageRow* row, MessageId id);
   [[nodiscard]] Place find_packed(MessageId id) const;  // The row is null unless it is packed.
   [[nodiscard]] Place existing_packed(MessageId id) const;
   StoredMessage* unpack_from_row(MessageId id);
@@ -135,6 +144,7 @@ class MessageTable {
 
   std::array<Part, kParts> parts_;
   Rows rows_;
+  const MessageRow* sought_row_ = nullptr;  // See seek().
   std::size_t unpacked_count_ = 0;
   std::size_t packed_count_ = 0;
 };

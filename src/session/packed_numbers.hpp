@@ -9,6 +9,8 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
+#include <span>
 #include <vector>
 
 namespace tandemq {
@@ -19,14 +21,10 @@ class PackedNumbers {
   using Entry = std::array<std::uint64_t, kColumns>;
 
   [[nodiscard]] std::size_t size() const { return size_; }
-  [[nodiscard]] std::size_t encoded_bytes() const { return bytes_.size(); }
+  [[nodiscard]] std::size_t encoded_bytes() const { return size_ * stride(); }
 
   [[nodiscard]] std::uint64_t get(std::size_t i, std::size_t column) const {
-    const std::size_t at = i * stride() + offsets_[column];
-    std::uint64_t distance = 0;
-    for (std::size_t byte = width(column); byte-- > 0;)
-      distance = (distance << 8U) | bytes_[at + byte];
-    return bases_[column] + distance;
+    return bases_[column] + (word(i, column) & distance_max(column));
   }
 
   [[nodiscard]] std::vector<Entry> entries() const {
@@ -57,24 +55,26 @@ class PackedNumbers {
   void assign(const std::vector<Entry>& all) {
     *this = PackedNumbers();
     if (all.empty()) return;
-    for (std::size_t column = 0; column < kColumns; ++column) {
-      std::uint64_t least = UINT64_MAX;
-      std::uint64_t most = 0;
-      for (const Entry& entry : all) {
-        least = std::min(least, entry[column]);
-        most = std::max(most, entry[column]);
+    bases_ = all.front();
+    Entry most = all.front();
+    for (const Entry& entry : all)
+      for (std::size_t column = 0; column < kColumns; ++column) {
+        bases_[column] = std::min(bases_[column], entry[column]);
+        most[column] = std::max(most[column], entry[column]);
       }
-      bases_[column] = least;
-      offsets_[column + 1] = static_cast<std::uint8_t>(offsets_[column] + width_of(most - least));
-    }
-    size_ = static_cast<std::uint32_t>(all.size());
-    bytes_.resize(size_ * stride());
-    for (std::size_t i = 0; i < size_; ++i)
-      for (std::size_t column = 0; column < kColumns; ++column) put(i, column, all[i][column]);
+    for (std::size_t column = 0; column < kColumns; ++column)
+      offsets_[column + 1] =
+          static_cast<std::uint8_t>(offsets_[column] + width_of(most[column] - bases_[column]));
+    encode(all);
   }
 
   void set(std::size_t i, std::size_t column, std::uint64_t value) {
-    if (fits(column, value)) return put(i, column, value);
+    if (fits(column, value)) {
+      const std::uint64_t changed =
+          (word(i, column) & ~distance_max(column)) | (value - bases_[column]);
+      std::memcpy(bytes_.data() + i * stride() + offsets_[column], &changed, kWordSize);
+      return;
+    }
     std::vector<Entry> all = entries();
     all[i][column] = value;
     assign(all);
@@ -87,9 +87,7 @@ class PackedNumbers {
       all.push_back(entry);
       return assign(all);
     }
-    bytes_.resize(bytes_.size() + stride());
-    for (std::size_t column = 0; column < kColumns; ++column) put(size_, column, entry[column]);
-    ++size_;
+    encode({&entry, 1});
   }
 
   void erase(std::size_t i) {
@@ -102,26 +100,44 @@ class PackedNumbers {
   void shrink_to_fit() { bytes_.shrink_to_fit(); }
 
  private:
+  static_assert(std::endian::native == std::endian::little);
+  static constexpr std::size_t kWordSize = sizeof(std::uint64_t);
+
   static std::size_t width_of(std::uint64_t distance) {
     return static_cast<std::size_t>(64 - std::countl_zero(distance) + 7) / 8;
   }
   [[nodiscard]] std::size_t stride() const { return offsets_[kColumns]; }
-  [[nodiscard]] std::size_t width(std::size_t column) const {
-    return std::size_t{offsets_[column + 1]} - offsets_[column];
+  [[nodiscard]] std::uint64_t distance_max(std::size_t column) const {
+    const unsigned half = 4U * (unsigned{offsets_[column + 1]} - offsets_[column]);
+    return ~(UINT64_MAX << half << half);  // One shift by 64 would be undefined.
   }
   // The distance of a value below the base wraps around, and so fits only eight bytes.
   [[nodiscard]] bool fits(std::size_t column, std::uint64_t value) const {
-    return width_of(value - bases_[column]) <= width(column);
+    return value - bases_[column] <= distance_max(column);
   }
-  void put(std::size_t i, std::size_t column, std::uint64_t value) {
-    const std::size_t at = i * stride() + offsets_[column];
-    const std::size_t end = at + width(column);
-    std::uint64_t distance = value - bases_[column];
-    for (std::size_t byte = at; byte < end; ++byte, distance >>= 8U)
-      bytes_[byte] = static_cast<std::uint8_t>(distance);
+  // Returns the eight bytes that begin with the number.
+  [[nodiscard]] std::uint64_t word(std::size_t i, std::size_t column) const {
+    std::uint64_t bytes = 0;
+    std::memcpy(&bytes, bytes_.data() + i * stride() + offsets_[column], kWordSize);
+    return bytes;
+  }
+  // Appends entries that fit. Each number overwrites the unused bytes of the word before it.
+  void encode(std::span<const Entry> more) {
+    const std::size_t begin = encoded_bytes();
+    size_ += static_cast<std::uint32_t>(more.size());
+    bytes_.resize(encoded_bytes() + kWordSize);
+    std::uint8_t* out = bytes_.data() + begin;
+    for (const Entry& entry : more) {
+      for (std::size_t column = 0; column < kColumns; ++column) {
+        const std::uint64_t distance = entry[column] - bases_[column];
+        std::memcpy(out + offsets_[column], &distance, kWordSize);
+      }
+      out += stride();
+    }
   }
 
-  std::vector<std::uint8_t> bytes_;  // The entries in order; numbers are little-endian.
+  // The entries in order, and a spare word, so that each number can be accessed as a whole word.
+  std::vector<std::uint8_t> bytes_;
   Entry bases_{};
   // The offset of each column within an entry, followed by the size of an entry.
   std::array<std::uint8_t, kColumns + 1> offsets_{};

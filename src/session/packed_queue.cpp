@@ -106,7 +106,8 @@ Delivery PackedQueue::push_back(DeliveryEntry&& entry, MessageId message, Messag
   chunk.deliveries.push_back({entry.sequence, number(message), entry.share, flags, list});
   ++counts_.back();  // No other node includes the last chunk.
   ++size_;
-  return {entry, list == 0 ? nullptr : chunk.identifiers[list - 1].get(),
+  return {{},
+          list == 0 ? nullptr : chunk.identifiers[list - 1].get(),
           messages.add_packed_reference(message)};
 }
 

@@ -27,7 +27,8 @@ class PackedQueue {
   void list_retained(std::vector<MessageId>& ids) const;
 
   // Appends a queued delivery of this message, counts the reference in `messages`, and returns a
-  // view of the delivery. That table must be the same each time, and must not move.
+  // view that has only its size and expiry. The table must be the same each time, and must not
+  // move.
   Delivery push_back(DeliveryEntry&& entry, MessageId message, MessageTable& messages);
   // Removes and returns delivery `i`. The result takes over its reference to the message.
   DeliveryEntry take(std::size_t i);

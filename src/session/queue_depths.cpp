@@ -2,10 +2,10 @@
 
 namespace tandemq {
 
-void QueueDepths::grow(std::size_t depth) {
+void QueueDepths::grow(std::size_t depth, std::size_t count) {
   note(depth);
-  if (depth > 1) forget(depth - 1);
-  ++messages_;
+  if (depth > count) forget(depth - count);
+  messages_ += count;
 }
 
 void QueueDepths::shrink(std::size_t depth) {

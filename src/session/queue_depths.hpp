@@ -14,8 +14,8 @@ class QueueDepths {
   // Deeper queues are counted in a map, so that the memory does not grow with their depth.
   static constexpr std::size_t kShallowMax = 16'384;
 
-  // Records that a queue has gained one message, and now has `depth` messages.
-  void grow(std::size_t depth);
+  // Records that a queue has gained `count` messages, at least one, and now has `depth` messages.
+  void grow(std::size_t depth, std::size_t count = 1);
   // Records that a queue has lost one message, and now has `depth` messages.
   void shrink(std::size_t depth);
   void end(std::size_t depth);  // Records the end of a session with `depth` queued messages.

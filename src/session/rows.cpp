@@ -13,8 +13,8 @@ namespace {
 constexpr std::uint64_t kAroundBody = 256;
 
 // Reads one delivery, and fails the reader if its fields are inconsistent.
-RowDelivery read_delivery(std::uint64_t sequence, Reader& fields) {
-  RowDelivery row;
+void read_delivery(std::uint64_t sequence, Reader& fields, RowDelivery& row) {
+  row.delivery.has_row = true;
   row.delivery.sequence = sequence;
   row.message = static_cast<MessageId>(fields.varint());
   row.delivery.share = fields.varint();
@@ -24,18 +24,18 @@ RowDelivery read_delivery(std::uint64_t sequence, Reader& fields) {
   row.delivery.phase = static_cast<DeliveryPhase>(phase);
   const std::uint8_t retain = fields.u8();
   row.delivery.retain = retain == 1;
-  SubscriptionIds ids;
-  while (fields.ok() && !fields.done()) ids.push_back(read_u32(fields));
-  if (!are_usable_identifiers(ids)) fields.fail();
-  if (!ids.empty())
+  if (fields.size() > 0) {
+    SubscriptionIds ids;
+    while (fields.size() > 0) ids.push_back(read_u32(fields));
+    if (!are_usable_identifiers(ids)) fields.fail();
     row.delivery.subscription_ids = std::make_unique<const SubscriptionIds>(std::move(ids));
+  }
 
   const bool released = row.delivery.phase == DeliveryPhase::released;
   const bool queued = row.delivery.phase == DeliveryPhase::queued;
   const bool fits = phase <= 2 && retain <= 1 && released == (row.message == MessageId::none) &&
                     queued == (row.delivery.packet_id == 0);
   if (!fits) fields.fail();
-  return row;
 }
 
 }  // namespace
@@ -63,13 +63,13 @@ std::uint64_t body_cost(const StoredMessage& message) {
 }
 
 // The topic is empty only in the placeholder for an imported delivery that is released already.
-bool is_usable_message(const Message& message) {
-  return message.topic.size() <= UINT16_MAX;
+bool is_usable_topic(std::string_view topic) {
+  return topic.size() <= UINT16_MAX;
 }
 
 bool is_usable_will(const WillSet& will) {
   return will.client_id.size() <= UINT16_MAX && !will.message->topic.empty() &&
-         is_usable_message(*will.message);
+         is_usable_topic(will.message->topic);
 }
 
 // An overlong filter passes here; broker/clients/resume_state.cpp removes it.
@@ -141,10 +141,11 @@ Result<QueueRow> read_queue_row(ByteView key, ByteView value) {
   const std::uint64_t place = key_fields.u64();
   bool fits = key_fields.done();
   Reader block(*opened);
+  row.deliveries.reserve(first_sequence(1));
   while (fits && !block.done()) {
     const std::uint64_t sequence = block.varint();
     Reader fields(block.varint_bytes());
-    row.deliveries.push_back(read_delivery(sequence, fields));
+    read_delivery(sequence, fields, row.deliveries.emplace_back());
     fits = block.ok() && fields.done() && block_of(sequence) == place;
   }
   if (!fits) return failure("the fields are inconsistent");

@@ -31,7 +31,7 @@ std::uint64_t body_cost(const StoredMessage& message);
 
 // Return whether the broker can index the value and put it into packets. A checksum does not prove
 // that, so rows and mutations that come from files or from the other node are checked.
-bool is_usable_message(const Message& message);
+bool is_usable_topic(std::string_view topic);
 bool is_usable_will(const WillSet& will);
 bool is_usable_subscription(std::string_view filter, std::uint32_t identifier);
 bool are_usable_identifiers(const SubscriptionIds& identifiers);

@@ -139,7 +139,7 @@ class State {
   // queues, and the counts of everything else. It is cheap enough to compare on running nodes.
   [[nodiscard]] std::uint64_t digest(std::size_t first, std::size_t last) const;
   // Checks all invariants, and returns a message for each violation. It visits everything, so it is
-  // only for tests, recovery and `store verify`.
+  // only for tests, repairs, received copies and `store verify`.
   [[nodiscard]] std::vector<std::string> check() const;
   // Returns the reason why the mutation cannot be applied, or "" if it can. Recovery and the
   // standby call it before each apply(). Every mutation of an intact log is valid.
@@ -165,8 +165,9 @@ class State {
   // applied, and a retained message must be loaded with its body. An error means that the row, or a
   // part of it, was skipped.
   Result<void> restore(Table table, ByteView key, ByteView value);
-  // Loads a row of Table::messages, but leaves the bodies on disk.
-  Result<void> restore_without_bodies(ByteView key, ByteView value);
+  // Loads a row of Table::messages, and leaves on disk the bodies that are not needed.
+  Result<void> restore_messages(ByteView key, ByteView value,
+                                const std::function<bool(MessageId)>& needs_body);
   void reserve(Table table, std::uint64_t rows);  // Reserves space for about `rows` rows.
   // Completes the loading: removes the messages that nothing refers to, which rows may still
   // contain.
@@ -231,8 +232,6 @@ class State {
 
   Result<void> restore_session(ByteView key, Reader& fields, ByteView value);
   Result<void> restore_subscription(ByteView key, Reader& fields);
-  Result<void> restore_messages(ByteView key, ByteView value);
-  Result<MessageId> admit_message_row(ByteView key, MessageId last);
   Result<void> restore_queue(ByteView key, ByteView value);
   Result<void> restore_delivery(Session& session, RowDelivery&& row);
   Result<void> restore_retained(ByteView key, ByteView value);

@@ -259,7 +259,7 @@ void State::reserve(Table table, std::uint64_t rows) {
 }
 
 Result<void> State::restore(Table table, ByteView key, ByteView value) {
-  if (table == Table::messages) return restore_messages(key, value);
+  if (table == Table::messages) return restore_messages(key, value, [](MessageId) { return true; });
   if (table == Table::queue) return restore_queue(key, value);
   if (table == Table::retained) return restore_retained(key, value);
   const auto opened = open_row(table, key, value);
@@ -324,46 +324,32 @@ Result<void> State::restore_subscription(ByteView key, Reader& fields) {
   return {};
 }
 
-Result<void> State::restore_messages(ByteView key, ByteView value) {
-  const auto messages = read_message_row(key, value);
-  if (!messages) return tl::unexpected(messages.error());
-  const auto is_usable = [](const MessageRef& message) { return is_usable_message(*message); };
-  if (messages->empty() || !std::ranges::all_of(*messages, is_usable)) return inconsistent_fields();
-  const auto first = admit_message_row(key, messages->back()->id);
-  if (!first) return tl::unexpected(first.error());
-  for (const MessageRef& message : *messages) {
-    StoredMessage& stored = messages_->add(message);
-    stored.has_row = true;
-    evictable_.push_back(stored);
-    body_bytes_ += body_cost(stored);
-  }
-  messages_->add_row(*first, *messages);
-  return {};
-}
-
-Result<void> State::restore_without_bodies(ByteView key, ByteView value) {
+Result<void> State::restore_messages(ByteView key, ByteView value,
+                                     const std::function<bool(MessageId)>& needs_body) {
   std::vector<PackedMessage> messages;
+  messages.reserve(kRowMessagesMax);
+  std::vector<MessageRef> bodies;
   bool usable = true;
-  const auto read = visit_message_row(key, value, [&](Message&& message, ByteView bytes) {
-    usable = usable && is_usable_message(message);
+  const auto read = visit_message_row(key, value, [&](const MessageView& message, ByteView bytes) {
+    usable = usable && is_usable_topic(message.topic);
     messages.push_back({message.id, message.expires_at, checksum(bytes, kMessageDigest),
                         static_cast<std::uint32_t>(message.size()), 0});
+    if (needs_body(message.id)) bodies.push_back(std::make_shared<Message>(message.copy()));
   });
   if (!read) return read;
   if (messages.empty() || !usable) return inconsistent_fields();
-  const auto first = admit_message_row(key, messages.back().id);
-  if (!first) return tl::unexpected(first.error());
-  messages_->add_row(*first, messages);
-  return {};
-}
-
-// Returns the id in the key of a row that ends with message `last`, and reserves the ids up to that
-// one. Fails unless the row follows all others.
-Result<MessageId> State::admit_message_row(ByteView key, MessageId last) {
   const auto first = static_cast<MessageId>(Reader(key).u64());
   if (!messages_->is_after_rows(first)) return failure("a later message already exists");
-  next_message_id_ = std::max(next_message_id_, static_cast<MessageId>(number(last) + 1));
-  return first;
+  next_message_id_ =
+      std::max(next_message_id_, static_cast<MessageId>(number(messages.back().id) + 1));
+  messages_->add_row(first, messages);
+  for (const MessageRef& body : bodies) {
+    StoredMessage& stored = *messages_->unpack(body->id);
+    stored.body = body;
+    evictable_.push_back(stored);
+    body_bytes_ += body_cost(stored);
+  }
+  return {};
 }
 
 // In a damaged store, only some of the row's deliveries may be valid.
@@ -372,6 +358,7 @@ Result<void> State::restore_queue(ByteView key, ByteView value) {
   if (!row) return tl::unexpected(row.error());
   if (session(row->session) == nullptr) return failure("its session is missing");
   Session& owner = existing(row->session);
+  const std::size_t depth = owner.outgoing.queued_count();
   std::size_t lost = 0;
   std::string why;
   for (RowDelivery& delivery : row->deliveries) {
@@ -380,6 +367,8 @@ Result<void> State::restore_queue(ByteView key, ByteView value) {
     why = restored.error().text;
     ++lost;
   }
+  if (const std::size_t added = owner.outgoing.queued_count() - depth; added > 0)
+    queues_.grow(depth + added, added);
   if (lost == 0) return {};
   return failure("{} of its {} messages cannot be delivered: {}", lost, row->deliveries.size(),
                  why);
@@ -391,20 +380,15 @@ Result<void> State::restore_delivery(Session& session, RowDelivery&& row) {
   if (row.delivery.sequence < outgoing.next_sequence() || (!queued && outgoing.queued_count() > 0))
     return inconsistent_fields();
   if (!queued && outgoing.find_inflight(row.delivery.packet_id)) return inconsistent_fields();
-  if (row.message != MessageId::none && !holds(row.message))
+  if (row.message != MessageId::none && !messages_->seek(row.message))
     return failure("message {} is missing", number(row.message));
-  row.delivery.has_row = true;
   if (queued && session.packs_next(false)) {
     outgoing.add_packed(std::move(row.delivery), row.message, *messages_);
   } else {
     if (row.message != MessageId::none) row.delivery.stored = &refer(row.message);
     outgoing.restore(std::move(row.delivery));
   }
-  if (queued) {
-    queues_.grow(outgoing.queued_count());
-  } else {
-    ++inflight_count_;
-  }
+  if (!queued) ++inflight_count_;
   return {};
 }
 
@@ -454,13 +438,7 @@ Result<void> State::restore_bridge(ByteView key, Reader& fields) {
 }
 
 void State::finish_restore() {
-  std::vector<MessageId> orphans;
-  const auto note = [&orphans](const auto& message) {
-    if (message.references == 0) orphans.push_back(message.id);
-  };
-  messages_->for_each_unpacked(note);
-  messages_->for_each_packed(note);
-  for (const MessageId id : orphans) forget(refer(id));
+  for (const MessageId id : messages_->unreferenced()) forget(refer(id));
 }
 
 }  // namespace tandemq

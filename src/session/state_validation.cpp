@@ -111,7 +111,7 @@ std::string_view State::validation_error(const Mutation& mutation) const {
   const auto validate = [this](const auto& m) -> std::string_view {
     using M = std::decay_t<decltype(m)>;
     if constexpr (std::is_same_v<M, MessageStored>) {
-      if (!is_usable_message(*m.message)) return kBadTopic;
+      if (!is_usable_topic(m.message->topic)) return kBadTopic;
       return m.message->id < next_message_id_ ? "a later message already exists" : "";
     } else if constexpr (IsOneOf<M, RetainedCleared, WillCleared, SiteNamed>) {
       return {};

@@ -69,25 +69,25 @@ TableRow message_row(const std::vector<MessageRef>& messages) {
 }
 
 Result<void> visit_message_row(ByteView key, ByteView value,
-                               const std::function<void(Message&&, ByteView)>& visit) {
+                               const std::function<void(const MessageView&, ByteView)>& visit) {
   const auto fields = open_row(Table::messages, key, value);
   if (!fields) return tl::unexpected(fields.error());
   MessageId previous = MessageId::none;
   for (Reader reader(*fields); !reader.done();) {
     const std::size_t start = fields->size() - reader.size();
-    Message message = read_message(reader);
+    const MessageView message = read_message_view(reader);
     const bool rises = start == 0 ? message_key(message.id) >= key : message.id > previous;
     if (!reader.ok() || !rises) return failure("the messages are malformed or out of order");
     previous = message.id;
-    visit(std::move(message), fields->substr(start, fields->size() - reader.size() - start));
+    visit(message, fields->substr(start, fields->size() - reader.size() - start));
   }
   return {};
 }
 
 Result<std::vector<MessageRef>> read_message_row(ByteView key, ByteView value) {
   std::vector<MessageRef> messages;
-  const auto read = visit_message_row(key, value, [&messages](Message&& message, ByteView) {
-    messages.push_back(std::make_shared<Message>(std::move(message)));
+  const auto read = visit_message_row(key, value, [&](const MessageView& message, ByteView) {
+    messages.push_back(std::make_shared<Message>(message.copy()));
   });
   if (!read) return tl::unexpected(read.error());
   return messages;

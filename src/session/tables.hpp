@@ -99,7 +99,7 @@ TableRow message_row(const std::vector<MessageRef>& messages);  // They must be 
 Result<std::vector<MessageRef>> read_message_row(ByteView key, ByteView value);
 // Calls `visit` with each message of the row and its bytes. On failure some may have been visited.
 Result<void> visit_message_row(ByteView key, ByteView value,
-                               const std::function<void(Message&&, ByteView)>& visit);
+                               const std::function<void(const MessageView&, ByteView)>& visit);
 // Returns the row's value with only the kept messages, or `value` unchanged if it is unreadable.
 std::string keep_messages(const KeptMessages& kept, ByteView value);
 

@@ -7,6 +7,8 @@
 #include "tests/store/samples.hpp"
 
 #include <algorithm>
+#include <array>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -85,6 +87,50 @@ TEST_CASE("bodies that are not kept in memory change nothing of the state") {
   CHECK(recovered.state.digest() == sample.history.state.digest());
   CHECK(recovered.state.body_bytes() < sample.history.state.body_bytes());
   CHECK(recovered.state.check().empty());
+}
+
+TEST_CASE("a start without bodies finds the same State and the same damage as one with them") {
+  for (std::uint32_t seed = 1; seed <= 12; ++seed) {
+    INFO("seed ", seed);
+    std::mt19937 random(seed);
+    Sample sample;
+    State& state = sample.history.state;
+    for (int round = 0; round < 5; ++round) {
+      for (auto count = random() % 200; count > 0; --count) {
+        const std::uint64_t id = number(state.next_message_id()) + (random() % 9 == 0 ? 2 : 0);
+        const SessionId session = random() % 2 == 0 ? kAnn : kBob;
+        const std::uint64_t sequence = state.session(session)->outgoing.next_sequence();
+        std::vector<Mutation> mutations = {stored(id, std::to_string(random() % 20), "payload"),
+                                           queued(session, sequence, id)};
+        if (random() % 10 == 0) mutations.emplace_back(RetainedSet{static_cast<MessageId>(id)});
+        sample.history.record(mutations);
+      }
+      sample.history.write_tables();
+    }
+    const bool is_damaged = seed % 4 != 0;
+    const Table table = std::array{Table::messages, Table::queue, Table::retained}[seed % 3];
+    const auto rows = table_of(sample.store, table);
+    if (is_damaged) damage_row(sample.store, table, rows[random() % rows.size()].first);
+
+    const Recovered full(sample.store);
+    const Recovered lean(sample.store, {0, {}, false});
+    CHECK(lean.report.empty() == !is_damaged);
+    CHECK(lean.report == full.report);
+    CHECK(lean.state.check().empty());
+    CHECK(lean.state.digest() == full.state.digest());
+    CHECK((lean.state.digest() == state.digest() || is_damaged));
+    CHECK(lean.state.packed_message_count() + lean.state.retained_topics().size() +
+              2 * (kUnpackedIdle + 1) >=
+          lean.state.message_count());
+  }
+}
+
+TEST_CASE("the log may retain a message whose body a start has left on disk") {
+  Sample sample;
+  sample.history.record({RetainedSet{MessageId{2}}});
+  const Recovered recovered(sample.store, {0, {}});
+  CHECK(recovered.report == "");
+  CHECK(recovered.state.digest() == sample.history.state.digest());
 }
 
 TEST_CASE("a damaged session is named, with what hung on it, and the others are whole") {

@@ -21,6 +21,8 @@ TEST_CASE("the deepest of many queues is known after each change") {
       queue = 0;
     } else if (dice < 50 && queue > 0) {
       depths.shrink(--queue);
+    } else if (dice == 99) {
+      depths.grow(queue += 64, 64);
     } else {
       depths.grow(++queue);
     }

@@ -68,16 +68,18 @@ void MemoryStore::sync() {
 }
 
 Result<void> MemoryStore::read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const {
-  const Lock lock(mutex_);
-  if (from < first()) {
-    return failure("record " + std::to_string(from) + " is no longer in the log, which begins at " +
-                   std::to_string(first()));
-  }
-  for (Lsn lsn = from; lsn <= last_lsn_; ++lsn) {
+  for (Lsn lsn = from;; ++lsn) {
+    std::unique_lock lock(mutex_);
+    if (lsn < first()) {
+      return failure("record " + std::to_string(lsn) +
+                     " is no longer in the log, which begins at " + std::to_string(first()));
+    }
+    if (lsn > last_lsn_) return {};
     if (lsn == damaged_record_) return failure("record " + std::to_string(lsn) + " is damaged");
-    if (!visit(lsn, records_[lsn - first()])) break;
+    const auto record = records_[lsn - first()];
+    lock.unlock();  // A replay may read the tables, as it can on disk.
+    if (!visit(lsn, record)) return {};
   }
-  return {};
 }
 
 void MemoryStore::trim(Lsn before) {

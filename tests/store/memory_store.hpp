@@ -2,7 +2,7 @@
 // it lose power. It ends with the process. It keeps what is needed to undo all writes of the log
 // since the last sync() and the last changes of the tables, so a writer must also sync; and nothing
 // else bounds the log, so it trims too. Owner: node. A mutex guards it, because others read while
-// one thread writes, as they may on disk; `visit` is called under it and must not call back.
+// one thread writes, as they may on disk; a table's `visit` must not call back.
 #pragma once
 
 #include "store/damage_report.hpp"
