@@ -104,6 +104,8 @@ class State {
   [[nodiscard]] std::size_t message_count() const { return messages_->size(); }
   [[nodiscard]] std::size_t packed_message_count() const { return messages_->packed_count(); }
   [[nodiscard]] bool holds(MessageId id) const { return messages_->holds(id); }
+  // Returns whether this very message is stored under its id, even if its body has been evicted.
+  [[nodiscard]] bool holds_same(const Message& message) const;
   // Returns the message, or null if it has been removed or its body has been evicted.
   [[nodiscard]] MessageRef body(MessageId id) const;
   [[nodiscard]] std::uint64_t queued_count() const { return queues_.messages(); }

@@ -13,6 +13,10 @@ std::uint64_t message_digest(const Message& message) {
   return checksum(bytes, kMessageDigest);
 }
 
+bool State::holds_same(const Message& message) const {
+  return holds(message.id) && messages_->digest(message.id) == message_digest(message);
+}
+
 MessageRef State::body(MessageId id) const {
   const StoredMessage* const stored = messages_->find_unpacked(id);
   return stored != nullptr ? stored->body : nullptr;

@@ -23,10 +23,7 @@ const char* replay_obstacle(const Step& step, const Message& message) {
   if (!is_valid_name(message.topic, {UINT16_MAX, UINT16_MAX}) || is_reserved(message.topic))
     return "invalid topic";
   if (message.expired_at(step.now)) return "expired";
-  const MessageRef own = step.state.body(message.id);
-  const bool is_same = own && own->published_at == message.published_at &&
-                       own->topic == message.topic && own->payload == message.payload;
-  return is_same ? "the primary has it already" : nullptr;
+  return step.state.holds_same(message) ? "the primary has it already" : nullptr;
 }
 
 bool becomes_retained(const Step& step, const ReplayedMessage& replayed, ReplayTotals& totals) {

@@ -42,6 +42,20 @@ TEST_CASE("a replayed message is read back, and a truncated one fails the reader
   }
 }
 
+TEST_CASE("a message that the primary has is not replayed, even if its body is only on disk") {
+  Lab lab;
+  lab.join(v5("c", 60)).disconnect();
+  ReplayedMessage replayed = set_aside_for("c");
+  CHECK(replay_in(lab, replayed)->published == 1);
+  replayed.message = *lab.state().find_session("c")->outgoing[0].message();
+  lab.advance(3s);
+  lab.context().state.keep_bodies_within(0);
+  REQUIRE(lab.state().body(replayed.message.id) == nullptr);
+  CHECK(replay_in(lab, replayed)->reasons.contains("the primary has it already"));
+  replayed.message.payload = "another";
+  CHECK(replay_in(lab, replayed)->published == 1);
+}
+
 TEST_CASE("a message has its first identity for other sites, also after two replays") {
   Lab lab;
   lab.join(v5("c", 60)).disconnect();
