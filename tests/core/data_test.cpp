@@ -2,6 +2,7 @@
 
 #include "recovery/verify.hpp"
 #include "store/rocks_store.hpp"
+#include "tests/recovery/history.hpp"
 #include "tests/store/samples.hpp"
 
 #include <algorithm>
@@ -105,6 +106,24 @@ std::vector<std::string> quarantined(const Config& config) {
 }
 
 }  // namespace
+
+TEST_CASE("a start leaves the bodies of a long queue on disk, unless dead letters need them") {
+  const TempDirectory directory;
+  Config config = config_of(directory);
+  {
+    Data data = open_or_fail(config);
+    std::vector<Mutation> mutations = {open_of(kAnn, "ann")};
+    for (std::uint64_t id = 1; id <= 100; ++id) {
+      mutations.emplace_back(tests::in_history::stored(id, "t", std::string(50'000, 'x')));
+      mutations.emplace_back(tests::in_history::queued(kAnn, id, id));
+    }
+    write(data, mutations);
+    write_tables(data);
+  }
+  CHECK(open_or_fail(config).state->packed_message_count() == 80);
+  config.mqtt.dead_letter_topic = "dead";
+  CHECK(open_or_fail(config).state->packed_message_count() == 0);
+}
 
 TEST_CASE("in a directory without data a node begins with nothing") {
   const TempDirectory directory;
