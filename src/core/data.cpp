@@ -9,12 +9,14 @@
 #include "recovery/quarantine.hpp"
 #include "recovery/recover.hpp"
 #include "recovery/restore.hpp"
+#include "recovery/verify.hpp"
 #include "store/read_failure.hpp"
 #include "store/rocks_store.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <optional>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -404,6 +406,16 @@ Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, L
   return data;
 }
 
+// Returns nothing, and closes the store, if the data must be loaded again.
+std::optional<Data> reuse(Data previous, const NodeState& node, Logger& log) {
+  if (!previous.is_reusable || node.damage != NodeState::Damage::none) return std::nullopt;
+  const Lsn tables_at = tables_at_of(*previous.store);
+  if (previous.store->damage().found()) return std::nullopt;
+  log.info("the data stay in memory, at log position {}", previous.position.lsn);
+  return Data{std::move(previous.store), previous.on_disk, std::move(previous.state),
+              previous.position,         tables_at,        node};
+}
+
 }  // namespace
 
 std::string stored_node_id(const std::string& data_dir) {
@@ -417,12 +429,14 @@ void set_default_node_id(Config& config) {
 }
 
 Result<Data> open_data(const Config& config, bool repair, Logger& log,
-                       const std::function<void(const std::string&)>& progress, bool is_member) {
+                       const std::function<void(const std::string&)>& progress, bool is_member,
+                       Data previous) {
   auto node = open_node_state(config, is_member, log, progress);
   if (!node) return tl::unexpected(node.error());
   finish_set_aside(config.data_dir);
   if (auto retired = retire_damaged(config.data_dir, *node); !retired)
     return tl::unexpected(retired.error());
+  if (auto reused = reuse(std::move(previous), *node, log)) return std::move(*reused);
   const bool tolerant = repair || config.store.on_damage == "quarantine";
   auto data = has_remote_node(config) ? open_linked(config, *node, tolerant, log, progress)
                                       : open_single(config, *node, tolerant, log, progress);

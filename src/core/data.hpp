@@ -1,5 +1,5 @@
 // Data: the contents of data.dir: the store, the State recovered from it, and node.state. serve()
-// opens it and moves it into Node; core thread.
+// opens it and lends it to Node; core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -30,6 +30,8 @@ struct Data {
   std::string missing{};  // A summary of the data that a repair has dropped, or empty.
   // The log of the damaged store. Null unless node.damage is `incomplete`. May refer to `store`.
   std::unique_ptr<const LogRescue> rescue{};
+  // A switchover has ended the Node, and `state` is exactly the result of the log up to `position`.
+  bool is_reusable = false;
 };
 
 // Preserves the damaged store in a new directory of data.dir/quarantine, which only an operator
@@ -51,8 +53,10 @@ void set_default_node_id(Config& config);
 // unless `repair` or store.on_damage asks to quarantine it. A node with a peer always quarantines
 // it, after marking its data as incomplete in node.state. A slow recovery reports to `progress`.
 // `is_member`: the data are those of a node of a pair or a follower, even without node.state.
+// `previous` is empty, or the reusable data of the last Node. Unless damage is known, its store and
+// State are used again, and nothing is loaded.
 Result<Data> open_data(const Config& config, bool repair, Logger& log,
                        const std::function<void(const std::string&)>& progress,
-                       bool is_member = false);
+                       bool is_member = false, Data previous = {});
 
 }  // namespace tandemq

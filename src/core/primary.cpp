@@ -86,6 +86,7 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
   if (!free.empty()) ready_.push_back(take_all(free));
   if (broker_.is_broadcasting()) return std::nullopt;
   if (frozen_) {
+    has_dropped_changes_ = has_dropped_changes_ || !effects_.record.empty();
     effects_.record = {};  // Drops the changes of closing clients; this State ends with the role.
     hold_outputs();
     return std::nullopt;
@@ -149,6 +150,17 @@ Awaited Primary::awaited() const {
 
 Lsn Primary::settled() const {
   return gate_.released().at(broker_.context().policy.level);
+}
+
+bool Primary::release_state(const std::function<void(const TableChanges&)>& write) {
+  if (has_dropped_changes_ || !effects_.record.empty()) return false;
+  if (const auto changes = materialiser_.take(position_.lsn)) write(*changes);
+  if (materialiser_.under_way()) tables_written();
+  State& state = broker_.context().state;
+  state.for_each_session([&state](const Session& session) {
+    if (!session.persistent) state.apply(SessionEnded{session.id});
+  });
+  return true;
 }
 
 std::vector<Outputs> Primary::take_outputs() {

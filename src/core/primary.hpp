@@ -12,6 +12,7 @@
 #include "core/gate.hpp"
 #include "core/materialiser.hpp"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -58,6 +59,11 @@ class Primary {
   // Closes the connections whose close waits for a commit, and drops all other held outputs, as a
   // crash would. Call it when the role ends before its records can be committed.
   void abandon_outputs() { gate_.abandon(ready_); }
+  // Ends the role after the peer has taken over at position(). Leaves the State as a standby at
+  // that position has it, with no round of the tables under way. Returns false instead if the State
+  // has changes that are in no record. Table changes that were taken must have been written;
+  // `write` gets any others.
+  [[nodiscard]] bool release_state(const std::function<void(const TableChanges&)>& write);
   // Moves out the outputs that may be sent now, in order.
   std::vector<Outputs> take_outputs();
   // Moves out table changes that are ready. Write them, then call tables_written().
@@ -102,6 +108,7 @@ class Primary {
   Lsn last_awaited_ = 0;  // See Awaited::last.
   bool syncs_ = true;
   bool frozen_ = false;
+  bool has_dropped_changes_ = false;  // The State was changed while frozen.
   std::vector<Outputs> ready_;
 };
 

@@ -190,12 +190,10 @@ int serve(const Arguments& arguments) {
     if (crash) static_cast<void>(crash->close(false));  // A refusal to run is no crash.
     return report_failure(with_variables(error.text, config));
   };
-  while (again) {
+  for (Data previous; again;) {
     if (const auto room = check_disk_floor(config); !room) return fail(room.error());
-    auto data = open_data(
-        config, std::exchange(repair, false), *log,
-        [](const std::string& text) { Supervisor::report_progress(text); },
-        is_member(config.data_dir));
+    auto data = open_data(config, std::exchange(repair, false), *log, Supervisor::report_progress,
+                          is_member(config.data_dir), std::move(previous));
     if (!data) return fail(data.error());
     if (!signals) {
       const auto opened =
@@ -208,13 +206,15 @@ int serve(const Arguments& arguments) {
       if (const auto saved = crash->save(); !saved) return report_failure(saved.error().text);
     }
     if (const auto noted = record_membership(config); !noted) return fail(noted.error());
-    Node node(configuration, admin_socket, relay.get(), std::move(*data), counts, alerts, *crash,
-              log);
-    if (const auto started = node.start(exit_at); !started) return fail(started.error());
-    if (signals->stop_requested(exit_at)) node.stop();  // It has arrived while the data were read.
-    again = node.run();
-    exit_at = node.exit_at();
+    auto node = std::make_unique<Node>(configuration, admin_socket, relay.get(), *data, counts,
+                                       alerts, *crash, log);
+    if (const auto started = node->start(exit_at); !started) return fail(started.error());
+    if (signals->stop_requested(exit_at)) node->stop();  // It has arrived while the data were read.
+    again = node->run();
+    exit_at = node->exit_at();
     again = again && !signals->stop_requested(exit_at);
+    node.reset();
+    previous = data->is_reusable ? std::move(*data) : Data();
   }
   leave_address(vip_config_of(config));
   if (const auto closed = crash->close(true); !closed) log->warn("{}", closed.error().text);

@@ -53,14 +53,14 @@ LoginMemory make_login_memory(const std::string& secret_file) {
 
 }  // namespace
 
-Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data data,
+Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data& data,
            failover::RoleCounts& counts, AlertService& alerts, CrashRecord& crash,
            std::shared_ptr<Logger> log)
     : settings_(configuration.in_force.settings),
       config_(settings_.config),
       log_(std::move(log)),
       clock_(data.node.log_ahead),
-      data_(std::move(data)),
+      data_(data),
       file_(data_.node, [this](const NodeState& state) { return write_state(state); }),
       history_(
           config_.data_dir, [this](const std::string& text) { log_->warn("{}", text); },
@@ -142,6 +142,11 @@ bool Node::run() {
   if (pair_) pair_->stop();
   runner_.finish();
   if (archiver_) archiver_->stop();
+  if (restarts && runner_.leads() && feed_->switchover().phase() == Switchover::Phase::accepted) {
+    data_.position = primary_->position();
+    data_.is_reusable = primary_->release_state(
+        [this](const TableChanges& changes) { data_.store->write_tables(changes); });
+  }
   return restarts;
 }
 

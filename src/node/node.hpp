@@ -4,8 +4,8 @@
 //
 // Node: owns all those parts, and constructs each before its users. The thread that calls run() is
 // the core thread. A promotion keeps the Node and its State. Any other change of role or data ends
-// run(), and serve() builds a new Node, so no part has to undo its state. Owned by serve(); core
-// thread.
+// run(), and serve() builds a new Node, so no part has to undo its state. After a switchover, that
+// Node gets the same Data. Owned by serve(); core thread.
 #pragma once
 
 #include "admin/admin_service.hpp"
@@ -55,7 +55,7 @@ class Node {
   using ExitTime = std::optional<std::chrono::steady_clock::time_point>;
 
   // `relay` is null without failover.relay.
-  Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data data,
+  Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data& data,
        failover::RoleCounts& counts, AlertService& alerts, CrashRecord& crash,
        std::shared_ptr<Logger> log);
   ~Node();
@@ -140,7 +140,7 @@ class Node {
   std::shared_ptr<Logger> log_;
   asio::io_context io_{kOneThread};  // The core thread's event loop.
   Clock clock_;
-  Data data_;
+  Data& data_;
   NodeFile file_;
   failover::RoleHistory history_;
   failover::RoleCounts& role_counts_;

@@ -125,6 +125,31 @@ TEST_CASE("a start leaves the bodies of a long queue on disk, unless dead letter
   CHECK(open_or_fail(config).state->packed_message_count() == 0);
 }
 
+TEST_CASE("reusable data are not loaded again, unless damage is known") {
+  const TempDirectory directory;
+  const Config config = config_of(directory);
+  Data data = open_or_fail(config);
+  write(data, sample());
+  write_tables(data);
+  data.is_reusable = true;
+  data.state->apply(SiteNamed{7});  // Tells this State from a loaded one.
+  bool is_kept = false;
+  SUBCASE("they are intact") {
+    is_kept = true;
+  }
+  SUBCASE("the store has reported damage") {
+    data.store->damage().report("a file is damaged");
+  }
+  Logger log;
+  const auto again = open_data(
+      config, false, log, [](const auto&) {}, false, std::move(data));
+  REQUIRE(again.has_value());
+  CHECK(again->state->site().has_value() == is_kept);
+  CHECK(again->state->queued_count() == 2);
+  CHECK(again->tables_at == again->position.lsn);
+  CHECK_FALSE(again->is_reusable);
+}
+
 TEST_CASE("in a directory without data a node begins with nothing") {
   const TempDirectory directory;
   const Data data = open_or_fail(config_of(directory));

@@ -1,6 +1,9 @@
 #include "core/primary.hpp"
 
+#include "recovery/recover.hpp"
 #include "tests/broker/lab.hpp"
+
+#include <random>
 
 using namespace tandemq;
 
@@ -258,4 +261,59 @@ TEST_CASE("a primary that rests seals nothing, and what says goodbye leaves with
   lab.batch([&] { lab.primary().broker().disconnect_clients(lab.now, lab.primary().effects()); });
   CHECK(client.next() == "closed");
   CHECK(lab.primary().position() == before);
+}
+
+TEST_CASE("a released State is the result of the log, wherever the round of the tables was") {
+  for (std::uint32_t seed = 1; seed <= 30; ++seed) {
+    INFO("seed ", seed);
+    std::mt19937 random(seed);
+    State state;
+    MemoryStore store;
+    const auto write = [&store](const TableChanges& changes) { store.write_tables(changes); };
+    const auto access = std::make_shared<const Access>(Policy{Anonymous::everywhere, {}, {}});
+    Primary primary(state, quiet(), access, Term{1, 1}, Position{}, Lsn{0});
+    Instant now{1'000'000};
+    const auto send = [&](std::uint32_t slot, mqtt::Packet packet) {
+      primary.step(Received{make_connection_id(0, 1, slot), std::move(packet)}, now);
+    };
+    primary.start(now);
+    for (std::uint32_t slot = 0; slot < 4; ++slot) {
+      primary.step(Opened{make_connection_id(0, 1, slot), std::make_unique<Origin>()}, now);
+      send(slot, v5(std::to_string(slot), slot % 2 * 1'000));
+      send(slot, mqtt::Subscribe{1, {}, {entry("t", 1)}});
+    }
+    bool is_written = false;
+    for (std::uint16_t id = 1; id <= 20; ++id, now += 400ms) {
+      if (random() % 2 == 0 && std::exchange(is_written, false)) primary.tables_written();
+      send(0, message("t", "x", 1, id));
+      const Record record = primary.seal(now).value();
+      store.append({&record, 1});
+      if (random() % 2 == 0) primary.committed(record.position.lsn);
+      if (const auto changes = primary.take_tables()) write(*changes), is_written = true;
+    }
+    primary.set_frozen(true);
+    primary.broker().disconnect_clients(now, primary.effects());
+    CHECK_FALSE(primary.seal(now).has_value());
+    REQUIRE(primary.release_state(write));
+    CHECK(state.session_count() == 2);
+    CHECK(state.check().empty());
+    for (int rounds = 0; rounds < 2; ++rounds) {  // With the old tables, and after the next round.
+      State loaded;
+      CHECK(report_of(recover(store, loaded, {})) == "");
+      CHECK(loaded.digest() == state.digest());
+      write(state.collect_changes(primary.position()));
+      state.tables_written();
+    }
+  }
+}
+
+TEST_CASE("a State that was changed while frozen is not released") {
+  Bare bare;
+  bare.primary->set_frozen(true);
+  bare.send(0, mqtt::Subscribe{2, {}, {entry("u", 1)}});
+  SUBCASE("the change is pending") {}
+  SUBCASE("the change was dropped") {
+    CHECK_FALSE(bare.seal());
+  }
+  CHECK_FALSE(bare.primary->release_state([](const TableChanges&) {}));
 }

@@ -59,6 +59,30 @@ def test_every_mode_hands_over_all_that_was_acknowledged(pair, mode):
     queue.expect_all(one, flow)
 
 
+def test_the_old_primary_is_a_standby_again_without_loading_its_store(pair):
+    one = pair("--memory.message_cache_bytes=1M")
+    queue = Queue(one)
+    one.await_sync()
+    with Flow(one) as flow:
+        for _ in range(4):
+            wanted = flow.acknowledged + 400
+            one.until(lambda: flow.acknowledged >= wanted, "traffic")
+            one.await_sync()
+            with one.connected() as clean:  # Only the primary has this session.
+                clean.subscribe(("flow", 1))
+                one.switch_over(one.primary)
+    one.await_equal()
+    done = one.primary.ctl("verify")
+    assert done.returncode == 0, done
+    for node in one.nodes:
+        loads, syncs = node.says(" records replayed"), node.says("a full sync")
+        assert (loads, syncs, node.says("the data stay in memory")) == (1, 0, 2), one.text()
+    one.standby.restart()  # Its tables were written across all changes of its role.
+    one.await_equal()
+    one.switch_over(one.primary)
+    queue.expect_all(one, flow)
+
+
 def test_a_command_right_after_a_switchover_waits_for_the_new_role(pair):
     one = pair("--mqtt.server_reference=other")
     one.await_equal()
