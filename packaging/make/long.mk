@@ -48,6 +48,7 @@ long-budgets:
 	$(call each_step,$(BENCH_SCRIPT),balancer bookkeeping broadcasts config_change console_strangers \
 	  new_user retained_pictures scrub slow_devices slow_line sparkplug stalled_disk start stop \
 	  upgrades work_queue)
+	$(STEP) /usr/bin/python3 tests/bench/slow_devices.py --failover
 long-bench:
 	$(call each_step,tests/bench/run --%,hostile replicated kafka)
 long-bridges:

@@ -206,9 +206,8 @@ def test_slow_devices_all_connect_at_their_first_attempt(daemon, door):
     machine; tests/bench/slow_devices.py uses the defaults."""
     daemon(door.option(), "--memory.max_bytes=256M", "--threads.net=1",
            "--limits.connect_timeout_ms=60000")
-    devices = SlowDevices(door.port, context(door.authority), delay_s=2.5)
-    connected, _ = devices.connect(400, limit_s=60)
-    assert connected == devices.attempts == 400
+    with SlowDevices(door.authority, delay_s=2.5) as devices:
+        assert devices.connect(door.port, 400, limit_s=60) == devices.attempts == 400
 
 
 @pytest.mark.also_without_net_threads

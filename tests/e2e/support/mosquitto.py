@@ -16,8 +16,8 @@ from support.wait import wait_until
 class Mosquitto:
     """Listens on a free port and persists into `directory`. `lines` are further settings."""
 
-    def __init__(self, directory, *lines):
-        self.directory, self.port = directory, free_port()
+    def __init__(self, directory, *lines, command=(TOOLS / "mosquitto", "-v")):
+        self.directory, self.port, self.command = directory, free_port(), command
         self.conf, self.log = directory / "mosquitto.conf", directory / "mosquitto.log"
         self.conf.write_text("\n".join([
             f"listener {self.port} 127.0.0.1", "persistence true",
@@ -26,7 +26,7 @@ class Mosquitto:
 
     def start(self):
         with self.log.open("ab") as log:
-            self.process = subprocess.Popen([TOOLS / "mosquitto", "-v", "-c", self.conf],
+            self.process = subprocess.Popen([*self.command, "-c", self.conf],
                                             stdout=log, stderr=log)
         wait_until(lambda: is_listening(self.port), "Mosquitto to listen", self.text)
 

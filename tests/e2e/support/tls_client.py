@@ -56,9 +56,9 @@ class Door:
         self.port = free_port()
         self.parameters = {"cert": self.server.cert, "key": self.server.key, **parameters}
 
-    def option(self):
+    def option(self, port=None):
         query = "&".join(f"{key}={value}" for key, value in self.parameters.items())
-        return f"--listener=mqtts://127.0.0.1:{self.port}?{query}"
+        return f"--listener=mqtts://127.0.0.1:{port or self.port}?{query}"
 
     def asks_clients(self, how="required", **parameters):
         self.parameters.update(ca=self.authority.pem, client_cert=how, **parameters)
