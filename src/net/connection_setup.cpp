@@ -89,7 +89,8 @@ void ConnectionSetup::check(ClientSocket& socket, TimePoint now) {
   if (is_late && socket.phase == Phase::proxy_header)
     return refuse_header(socket, "it took longer than limits.connect_timeout_ms");
   if (is_late && socket.phase == Phase::handshaking)
-    return refuse_handshake(socket, "the handshake took longer than limits.connect_timeout_ms");
+    return refuse_handshake(
+        socket, "the handshake exceeded limits.connect_timeout_ms and limits.handshake_grace_s");
   if (is_late) return refuse_upgrade(socket, refuse_late_upgrade());
   callbacks_.watch(socket);
 }
@@ -173,7 +174,7 @@ void ConnectionSetup::begin_turn() {
     ClientSocket& socket = *callbacks_.find(start->begins);
     Newcomer& client = newcomer_of(socket);
     client.handshake = Newcomer::Handshake::admitted;
-    client.began_at += SetupClock::now() - client.queued_at;
+    client.began_at += SetupClock::now() - client.queued_at + limits_.of(0).handshake_grace;
     callbacks_.update_interest(socket);
   }
   if (handshakes_.has_waiting()) callbacks_.schedule_turn();
@@ -213,6 +214,7 @@ bool ConnectionSetup::advance_handshake(ClientSocket& socket, bool has_ended) {
     return false;
   }
   handshakes_.remove(socket.id);
+  client.began_at = std::min(client.began_at, SetupClock::now());  // Drops the unused grace.
   callbacks_.count(tls.resumed() ? NetEvent::tls_resumed : NetEvent::tls_full);
   // A user name from the proxy takes precedence.
   SharedString& user = client.origin->certificate_user;

@@ -86,7 +86,8 @@ class ConnectionSetup {
  private:
   struct Newcomer {
     std::unique_ptr<Origin> origin;
-    TimePoint began_at;  // The time of the accept, plus the wait in the HandshakeQueue.
+    // The time of the accept, plus the wait in the HandshakeQueue and limits.handshake_grace_s.
+    TimePoint began_at;
     TimePoint queued_at;
     ProxyUse proxy = ProxyUse::none;
     std::shared_ptr<const ListenerWebSocket> websocket;

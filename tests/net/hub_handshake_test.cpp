@@ -2,6 +2,7 @@
 #include "mqtt/encode.hpp"
 #include "net/hub.hpp"
 #include "net/tls/ticket_keys.hpp"
+#include "net/tls/tls_context.hpp"
 #include "tests/net/loopback.hpp"
 #include "tests/net/tls/tls_peer.hpp"
 #include "tests/replication/certificates.hpp"
@@ -167,6 +168,7 @@ TEST_CASE("the core hears nothing of a handshake that does not end") {
   const TlsLab lab;
   LimitsConfig limits;
   limits.connect_timeout = 100ms;
+  limits.handshake_grace = 0s;
   Loopback loop(limits);
   auto silent = dial(loop, lab.context(), lab.settings);
   auto half = dial(loop, lab.context(), lab.settings);
@@ -179,6 +181,21 @@ TEST_CASE("the core hears nothing of a handshake that does not end") {
   half->close();
   REQUIRE(loop.run_until([&] { return loop.hub.counters().connections == 0; }));
   CHECK(loop.count<Opened>() == 0);
+}
+
+TEST_CASE("a handshake that has begun outlasts the connect timeout, but a silent client does not") {
+  const TlsLab lab;
+  LimitsConfig limits;
+  limits.connect_timeout = 100ms;
+  Loopback loop(limits);
+  auto slow = dial(loop, lab.context(), lab.settings);
+  CHECK_FALSE(slow->shake());
+  REQUIRE(loop.run_until([&] { return slow->has_answer(); }));
+  auto silent = dial(loop, lab.context(), lab.settings);
+  REQUIRE(loop.run_until([&] { return loop.hub.counters().count(NetEvent::tls_failed) == 1; }));
+  REQUIRE(slow->shake());
+  REQUIRE(loop.run_until([&] { return loop.count<Opened>() == 1; }));
+  CHECK(loop.last<Opened>().origin->waited < 1s);  // Its CONNECT still has the connect timeout.
 }
 
 TEST_CASE("handshakes beyond their memory wait, and one address keeps no other one out") {

@@ -76,6 +76,11 @@ constexpr ConfigOption kLimitOptions[] = {
     {"limits.connect_timeout_ms",
      [](Config& c) -> ConfigField { return &c.limits.connect_timeout; }, number(100, 600'000),
      kLive, "The time that a new connection has to send its CONNECT, in milliseconds."},
+    {"limits.handshake_grace_s", [](Config& c) -> ConfigField { return &c.limits.handshake_grace; },
+     number(0, 600), kLive,
+     "The time that a TLS handshake may take in addition to limits.connect_timeout_ms, in seconds. "
+     "A microcontroller can need many seconds for it. A connection that sends nothing gets no "
+     "extra time."},
     {"limits.max_packet_size", [](Config& c) -> ConfigField { return &c.limits.max_packet_size; },
      size(128, kPacketSizeMax), kLive,
      "The largest packet that a client may send, including its headers. An MQTT 5 client that "

@@ -212,7 +212,8 @@ def test_slow_devices_all_connect_at_their_first_attempt(daemon, door):
 
 @pytest.mark.also_without_net_threads
 def test_stalled_handshakes_end(daemon, door):
-    one = daemon(door.option(), ANY_PORT, "--limits.connect_timeout_ms=2000")
+    one = daemon(door.option(), ANY_PORT, "--limits.connect_timeout_ms=1000",
+                 "--limits.handshake_grace_s=1")
     with stalled_handshakes(door) as stalled:
         for stranger in stalled:
             with contextlib.suppress(ConnectionError):
