@@ -79,6 +79,8 @@ class ConnectionSetup {
   // Refuses the connection if its setup has exceeded limits.connect_timeout_ms. Otherwise arranges
   // another check.
   void check(ClientSocket& socket, TimePoint now);
+  // Counts and reports a handshake as failed, and starts to close its connection.
+  void refuse_handshake(ClientSocket& socket, const std::string& reason);
   // Drops the setup state of a closed socket. Returns true if it was still in setup, so that the
   // core never learned of it, and false otherwise.
   bool forget(const ClientSocket& socket);
@@ -110,7 +112,6 @@ class ConnectionSetup {
   void refuse_header(ClientSocket& socket, const std::string& reason);
 
   [[nodiscard]] bool advance_handshake(ClientSocket& socket, bool has_ended);
-  void refuse_handshake(ClientSocket& socket, const std::string& reason);
 
   void end_upgrade(ClientSocket& socket, UpgradeResponse response);
   void refuse_upgrade(ClientSocket& socket, UpgradeResponse response);

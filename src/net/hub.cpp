@@ -113,7 +113,7 @@ void Hub::add_socket(Descriptor offered, std::unique_ptr<Origin> origin, Transpo
   slot->listener = origin->listener_number;
   slot->is_internal = origin->admin;
   slot->is_relayed = origin->relayed;
-  note_newcomer(*slot);
+  note_newcomer(*slot, *origin);
   set_gate(*slot);
   setup_.begin(*slot, std::move(origin), transport);
   update_interest(*slot);

@@ -91,7 +91,8 @@ class Hub {
   // Takes ownership of an accepted, non-blocking socket. Any thread.
   void offer(int socket, std::unique_ptr<Origin> origin, Transport transport = {});
   // Frees slots for waiting connections of this listener (0 for all listeners). Closes connections
-  // that only wait for their peer to close, and those that sent no CONNECT in a second. Any thread.
+  // that only wait for their peer to close, and those that sent no CONNECT in a second, except TLS
+  // connections within the share of their address (net/newcomer_share.hpp). Any thread.
   void make_room(std::uint16_t listener);
   // Moves the hub to the core thread if `shares` is set, and otherwise back to its own loop. A hub
   // moves back by itself for a TLS handshake, and stays there during setups. Any thread.
@@ -183,7 +184,8 @@ class Hub {
 
   // Making room for new connections, in hub_eviction.cpp.
   void close_waiting(std::uint16_t listener);
-  void note_newcomer(const ClientSocket& socket);
+  void close_newcomers(std::uint16_t listener, Clock::time_point now);
+  void note_newcomer(const ClientSocket& socket, const Origin& origin);
 
   // Turns and time.
   // Moves the hub to the loop `io`. Must be the last action of a handler.
@@ -217,9 +219,15 @@ class Hub {
   std::vector<ConnectionId> dirty_;     // The sockets with output to send.
   std::vector<ConnectionId> deferred_;  // The sockets that are not read because the core is behind.
   std::vector<ConnectionId> watched_;   // The sockets that have a deadline or are full.
-  // New connections with their accept times. Closed ones and those with a CONNECT are removed
-  // lazily.
-  std::deque<std::pair<ConnectionId, Clock::time_point>> newcomers_;
+  struct Newcomer {
+    ConnectionId id{};
+    Clock::time_point accepted_at;
+    std::optional<IpAddress> address;  // The client_network() of a TLS connection.
+  };
+  // New connections, oldest first. Closed ones and those with a CONNECT are removed lazily.
+  std::deque<Newcomer> newcomers_;
+  // The time of the last search in newcomers_, by listener number.
+  std::unordered_map<std::uint16_t, Clock::time_point> searched_at_;
   // Whether make_room() has posted work that has not begun.
   std::atomic<bool> eviction_pending_{false};
   // The QoS 0 messages dropped in this turn.

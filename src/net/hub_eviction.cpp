@@ -1,5 +1,6 @@
 // Makes room for new connections on a full broker by closing connections that are no longer needed.
 #include "net/hub.hpp"
+#include "net/newcomer_share.hpp"
 
 #include <utility>
 
@@ -8,6 +9,16 @@ namespace {
 
 constexpr Milliseconds kLastPacketMax = 20ms;  // The time for a peer to read our last packet.
 constexpr Seconds kSilentMax = 1s;             // The time for a client to send its CONNECT.
+// A search visits all newcomers, and the acceptor asks for room far more often than this.
+constexpr Milliseconds kSearchInterval = 100ms;
+
+bool is_at_listener(const ClientSocket* socket, std::uint16_t listener) {
+  return socket != nullptr && (listener == 0 || socket->listener == listener);
+}
+
+bool lacks_connect(const ClientSocket* socket) {
+  return socket != nullptr && !socket->inbox.has_connect() && !socket->ending;
+}
 
 }  // namespace
 
@@ -21,30 +32,46 @@ void Hub::make_room(std::uint16_t listener) {
 
 void Hub::close_waiting(std::uint16_t listener) {
   const Clock::time_point now = Clock::now();
-  const auto is_there = [&](const ClientSocket* socket) {
-    return socket != nullptr && (listener == 0 || socket->listener == listener);
-  };
   for (const ConnectionId id : std::vector<ConnectionId>(watched_)) {
     ClientSocket* socket = find(id);
-    if (!is_there(socket) || !socket->ending) continue;
+    if (!is_at_listener(socket, listener) || !socket->ending) continue;
     if (now - socket->ending->began >= kLastPacketMax)
       remove(*socket, std::move(socket->ending->reason));
   }
-  for (const auto& [id, accepted_at] : newcomers_) {
-    if (now - accepted_at < kSilentMax) break;
-    ClientSocket* socket = find(id);
-    if (is_there(socket) && !socket->inbox.has_connect() && !socket->ending)
-      remove(*socket, "no CONNECT, and other clients are waiting to connect");
-  }
+  if (now - searched_at_[listener] < kSearchInterval) return;
+  searched_at_[listener] = now;
+  close_newcomers(listener, now);
 }
 
-void Hub::note_newcomer(const ClientSocket& socket) {
-  while (!newcomers_.empty()) {
-    const ClientSocket* first = find(newcomers_.front().first);
-    if (first != nullptr && !first->inbox.has_connect()) break;
-    newcomers_.pop_front();
+void Hub::close_newcomers(std::uint16_t listener, Clock::time_point now) {
+  const auto close_if_late = [&](const Newcomer& one) {
+    if (now - one.accepted_at < kSilentMax) return;
+    ClientSocket& socket = *find(one.id);
+    if (socket.phase == ClientSocket::Phase::handshaking)
+      return setup_.refuse_handshake(socket,
+                                     "limits.max_connections is reached, and others are waiting");
+    remove(socket, "no CONNECT, and other clients are waiting to connect");
+  };
+  std::erase_if(newcomers_, [this](const Newcomer& one) { return !lacks_connect(find(one.id)); });
+  std::vector<const Newcomer*> with_tls;
+  std::vector<std::optional<IpAddress>> addresses;
+  for (const Newcomer& one : newcomers_) {
+    const ClientSocket* socket = find(one.id);
+    if (!is_at_listener(socket, listener)) continue;
+    if (socket->tls) {
+      with_tls.push_back(&one);
+      addresses.push_back(one.address);
+    } else {
+      close_if_late(one);
+    }
   }
-  newcomers_.emplace_back(socket.id, Clock::now());
+  for (const std::size_t i : beyond_share(addresses)) close_if_late(*with_tls[i]);
+}
+
+void Hub::note_newcomer(const ClientSocket& socket, const Origin& origin) {
+  while (!newcomers_.empty() && !lacks_connect(find(newcomers_.front().id))) newcomers_.pop_front();
+  newcomers_.push_back(
+      {socket.id, Clock::now(), socket.tls ? client_network(origin.address) : std::nullopt});
 }
 
 }  // namespace tandemq

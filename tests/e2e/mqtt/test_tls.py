@@ -16,6 +16,7 @@ from support import wire
 from support.certificates import PAST, Authority, openssl
 from support.client import TIMEOUT_S, unique
 from support.ctl import ctl_of
+from support.daemon import Daemon, stop_and_remove
 from support.monitoring import ANY_PORT, metrics, value
 from support.paths import DAEMON
 from support.ports import free_port
@@ -208,6 +209,19 @@ def test_slow_devices_all_connect_at_their_first_attempt(daemon, door):
            "--limits.connect_timeout_ms=60000")
     with SlowDevices(door.authority, delay_s=2.5) as devices:
         assert devices.connect(door.port, 400, limit_s=60) == devices.attempts == 400
+
+
+def test_slow_devices_replace_their_old_connections_on_a_full_broker(door):
+    """With so few open files, 64 newcomers fit beyond limits.max_connections."""
+    one = Daemon([door.option(), "--limits.max_connections=100"],
+                 wrapper=lambda _: ["prlimit", "--nofile=1024"])
+    try:
+        with SlowDevices(door.authority, 0) as old, SlowDevices(door.authority, 2.5) as new:
+            assert old.connect(door.port, 100, limit_s=60) == 100
+            assert new.connect(door.port, 100, limit_s=60) == 100
+        assert "limits.max_connections is reached" in one.problem("tls_failed")
+    finally:
+        stop_and_remove([one])
 
 
 @pytest.mark.also_without_net_threads

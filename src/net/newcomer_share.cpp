@@ -1,0 +1,18 @@
+#include "net/newcomer_share.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace tandemq {
+
+std::vector<std::size_t> beyond_share(std::span<const std::optional<IpAddress>> addresses) {
+  std::map<std::optional<IpAddress>, std::size_t> counts;
+  std::vector<std::size_t> ranks;  // The number of older connections from the same address.
+  for (const auto& address : addresses) ranks.push_back(counts[address]++);
+  std::vector<std::size_t> beyond;
+  for (std::size_t i = 0; i < ranks.size(); ++i)
+    if (ranks[i] >= std::max<std::size_t>(ranks.size() / counts.size() / 2, 1)) beyond.push_back(i);
+  return beyond;
+}
+
+}  // namespace tandemq
