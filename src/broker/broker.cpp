@@ -170,6 +170,7 @@ void Broker::step(Event&& event, Instant now, Effects& effects) {
     connection.origin = std::move(opened->origin);
     connection.origin->opened_at = connection.received_at = now;
     ++context_.telemetry.counters.connections_opened;
+    note_handshake_success(step, *connection.origin);
     const Milliseconds timeout = context_.policy.config.limits.connect_timeout;
     context_.deadlines.timers.set(now + std::max(0ms, timeout - connection.origin->waited),
                                   {Due::Kind::connect_timeout, number(connection.id), {}});

@@ -27,6 +27,7 @@
 #include "broker/telemetry/client_notes.hpp"
 #include "broker/telemetry/counters.hpp"
 #include "broker/telemetry/drops.hpp"
+#include "broker/telemetry/handshake_tally.hpp"
 #include "broker/telemetry/history.hpp"
 #include "broker/telemetry/limit_hits.hpp"
 #include "broker/telemetry/queue_levels.hpp"
@@ -154,6 +155,7 @@ struct Telemetry {
   Audit audit;
   LimitHits limit_hits;
   Unmatched unmatched;
+  std::map<std::string, HandshakeTally> handshakes;  // By URL, for listeners that had a failure.
   ClientNotes notes;
   SysState sys;
   Instant started_at;  // The time of Broker::start(), or zero before it.

@@ -109,6 +109,12 @@ void ConnectionSetup::log_refusal(const std::string& what, const Origin& origin,
   callbacks_.log(fmt::format("{}{}: {}", what, origin.address, reason));
 }
 
+void ConnectionSetup::report(const ClientSocket& socket, HandshakeFailed::Kind kind,
+                             const std::string& reason) {
+  const Origin& origin = *newcomer_of(socket).origin;
+  callbacks_.report({socket.id, kind, origin.address, origin.listener.text(), reason});
+}
+
 void ConnectionSetup::begin_close(ClientSocket& socket, Phase phase, const std::string& reason) {
   socket.phase = phase;
   socket.ending = std::make_unique<ClientSocket::Ending>(
@@ -187,6 +193,8 @@ bool ConnectionSetup::advance_handshake(ClientSocket& socket, bool has_ended) {
   // The client has not received our part of the handshake, so the handshake cannot succeed.
   if (has_ended && client.handshake != Handshake::running) {
     callbacks_.count(NetEvent::tls_failed);
+    if (client.handshake != Handshake::unseen)
+      report(socket, HandshakeFailed::Kind::other, "the client gave up before its turn came");
     callbacks_.remove(socket, "closed by the client");
     return false;
   }
@@ -230,8 +238,7 @@ void ConnectionSetup::refuse_handshake(ClientSocket& socket, const std::string& 
   callbacks_.count(NetEvent::tls_failed);
   if (!tls.was_silent() || tls.failed_because() != HandshakeFailed::Kind::other) {
     log_refusal("no TLS with ", *client.origin, reason);
-    callbacks_.report(HandshakeFailed{socket.id, tls.failed_because(), client.origin->address,
-                                      client.origin->listener.text(), reason});
+    report(socket, tls.failed_because(), reason);
   }
   handshakes_.remove(socket.id);
   callbacks_.schedule_turn();
@@ -283,9 +290,7 @@ void ConnectionSetup::refuse_upgrade(ClientSocket& socket, UpgradeResponse respo
   callbacks_.count(NetEvent::websocket_refused);
   log_refusal("no WebSocket with ", *client.origin, response.reason);
   if (client.bytes.starts_with(kConnect))
-    callbacks_.report(HandshakeFailed{socket.id, HandshakeFailed::Kind::no_websocket,
-                                      client.origin->address, client.origin->listener.text(),
-                                      response.reason});
+    report(socket, HandshakeFailed::Kind::no_websocket, response.reason);
   std::string().swap(client.bytes);
   begin_close(socket, Phase::flushing, response.reason);
   socket.websocket->output.put(std::move(response.bytes));

@@ -104,6 +104,7 @@ class ConnectionSetup {
   void end_handshake(ClientSocket& socket);
   void finish(ClientSocket& socket);
   void log_refusal(const std::string& what, const Origin& origin, const std::string& reason);
+  void report(const ClientSocket& socket, HandshakeFailed::Kind kind, const std::string& reason);
   // Starts to close a refused connection, and gives the client a second to read the reason.
   void begin_close(ClientSocket& socket, ClientSocket::Phase phase, const std::string& reason);
 

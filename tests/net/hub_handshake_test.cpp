@@ -222,14 +222,18 @@ TEST_CASE("handshakes beyond their memory wait, and one address keeps no other o
     REQUIRE(loop.run_until([&] { return slow.back()->has_answer(); }));
   }
   auto waiting = begin_handshake("10.0.0.1:1");
+  auto impatient = begin_handshake("10.0.0.1:2");
   auto other = begin_handshake("10.0.0.2:1");
   REQUIRE(loop.run_until([&] { return other->has_answer(); }));
+  impatient->close();
   CHECK_FALSE(waiting->has_answer());
   CHECK(loop.hub.counters().count(NetEvent::tls_failed) == 1);
   REQUIRE(loop.run_until([&] { return other->shake(); }));
   REQUIRE(loop.run_until([&] { return waiting->shake(); }));
   for (std::size_t i = 1; i < slow.size(); ++i) REQUIRE(slow[i]->shake());
   REQUIRE(loop.run_until([&] { return loop.count<Opened>() == slow.size() + 1; }));
+  REQUIRE(loop.run_until([&] { return loop.count<HandshakeFailed>() == 2; }));
+  CHECK(loop.last<HandshakeFailed>().address == "10.0.0.1:2");
 }
 
 TEST_CASE("a client is whom its certificate names") {

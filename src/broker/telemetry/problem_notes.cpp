@@ -174,6 +174,26 @@ void note_handshake_failure(Step& step, const HandshakeFailed& event) {
   if (event.kind == Failure::client_certificate) observed.kind = ProblemKind::client_certificate;
   if (event.kind == Failure::tls_mismatch) observed.kind = ProblemKind::tls_mismatch;
   step.record_problem(observed);
+  HandshakeTally& tally = step.context.telemetry.handshakes[event.listener];
+  if (!tally.add_failure(event.address, step.now)) return;
+  Problem last;
+  last.kind = observed.kind;
+  last.detail = observed.detail;
+  last.other = observed.other;
+  std::string detail =
+      fmt::format("{} of {} within a minute. The latest, from {}: {}", tally.failed(),
+                  tally.total(), observed.subject, finding_of(last));
+  detail.pop_back();  // The rule's text has the full stop.
+  step.record_problem(
+      {ProblemKind::handshakes_fail, port_subject(last.detail), {}, detail, remedy_of(last)});
+}
+
+void note_handshake_success(Step& step, const Origin& origin) {
+  Telemetry& telemetry = step.context.telemetry;
+  const auto tally = telemetry.handshakes.find(origin.listener.text());
+  if (tally != telemetry.handshakes.end() && tally->second.add_success(step.now))
+    telemetry.notes.problems.resolve(ProblemKind::handshakes_fail,
+                                     port_subject(port_of(tally->first)));
 }
 
 void note_ring(Step& step, const Connection& connection, std::string_view topic) {

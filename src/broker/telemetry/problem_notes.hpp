@@ -30,8 +30,10 @@ void note_denied(Step& step, std::string_view client_id, std::string_view action
                  std::string_view topic);
 // Reports a connection whose first bytes are TLS or HTTP instead of MQTT.
 void note_wrong_protocol(Step& step, const Connection& connection, WireProtocol protocol);
-// Reports a failed TLS or WebSocket handshake.
+// Reports a failed TLS or WebSocket handshake, and its listener if most handshakes fail there.
 void note_handshake_failure(Step& step, const HandshakeFailed& event);
+// Counts a new connection as a successful handshake, and ends its listener's problem if most are.
+void note_handshake_success(Step& step, const Origin& origin);
 // Reports a bridge without MQTT 5 that sends back messages that left over another bridge.
 void note_ring(Step& step, const Connection& connection, std::string_view topic);
 // Counts a message that its publisher also receives, and reports a program that republishes what it

@@ -28,6 +28,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "The certificate of this listener has expired, so clients refuse to connect.",
      "Install a new certificate with 'tandemqctl tls set CERT KEY', or replace its files and run "
      "'tandemqctl tls reload'."},
+    {Kind::handshakes_fail, "handshakes_fail", 1, 1min, 10min, "Most handshakes fail: {detail}.",
+     "{other} 'tandemqctl problems --all' lists the addresses."},
     {Kind::port_blocked, "port_blocked", 1, 10s, 30s,
      "Clients probably cannot reach {detail} of node {subject}: the other node's probes do not "
      "arrive.",

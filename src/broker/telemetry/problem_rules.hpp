@@ -20,6 +20,7 @@ enum class ProblemKind : std::uint8_t {
   unreadable_message,
   disk_stalled,           // A node.
   certificate_expired,    // A listener.
+  handshakes_fail,        // The port of a listener, see port_subject().
   port_blocked,           // A node with a client port that the other node cannot reach.
   vip_conflict,           // A virtual IP address that another host uses too.
   no_standby,             // The other node of the pair.

@@ -4,6 +4,7 @@
 #include "base/shell_word.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace tandemq {
@@ -19,8 +20,15 @@ std::string_view cut_detail(ProblemKind kind, std::string_view text) {
                        kind == ProblemKind::relay_failed || kind == ProblemKind::store_damaged ||
                        kind == ProblemKind::archive_stalled || kind == ProblemKind::no_backup ||
                        kind == ProblemKind::standby_not_ready || kind == ProblemKind::unreachable ||
-                       kind == ProblemKind::vip_unchecked || kind == ProblemKind::alert_failed;
+                       kind == ProblemKind::vip_unchecked || kind == ProblemKind::alert_failed ||
+                       kind == ProblemKind::handshakes_fail;
   return is_long ? text.substr(0, 4 * Problems::kTextMax) : Problems::cut(text);
+}
+
+// Returns whether the problem is an address's failed handshake. Its detail is then the port.
+bool is_failed_handshake(ProblemKind kind) {
+  return kind == ProblemKind::plain_on_tls_port || kind == ProblemKind::mqtt_on_http_port ||
+         (kind >= ProblemKind::server_certificate && kind <= ProblemKind::tls_failed);
 }
 
 // Replaces the placeholders in a rule's text with the fields of the problem.
@@ -88,12 +96,21 @@ std::string remedy_of(const Problem& problem) {
   return fill(rule_of(problem.kind).remedy, problem);
 }
 
+std::string port_subject(std::string_view port) {
+  return "port " + std::string(port);
+}
+
 std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all) {
   constexpr std::size_t kMost = 3;
   std::vector<Problem> first;
   std::map<std::pair<ProblemKind, bool>, std::vector<std::size_t>> places;  // Indices into `first`.
+  std::set<std::string> failing_ports;
+  for (const Problem& one : all)
+    if (one.kind == ProblemKind::handshakes_fail && one.is_open())
+      failing_ports.insert(one.subject);
   for (const Problem& one : all) {
     if (rule_of(one.kind).is_effect) continue;
+    if (is_failed_handshake(one.kind) && failing_ports.contains(port_subject(one.detail))) continue;
     if (one.resolved && one.kind == ProblemKind::queue_near_limit)
       continue;  // It is full now, or empty.
     std::vector<std::size_t>& known = places[{one.kind, one.resolved}];
@@ -206,14 +223,16 @@ std::vector<Problems::Update> Problems::poll(Instant now) {
       Problem& problem = row.problem;
       if (!problem.is_open()) continue;
       const ProblemRule& rule = rule_of(problem.kind);
-      const bool is_logged = !rule.is_effect && !rule.logs_itself;
+      const bool is_covered = is_failed_handshake(problem.kind) &&
+                              is_open(ProblemKind::handshakes_fail, port_subject(problem.detail));
+      const bool is_logged = !rule.is_effect && !rule.logs_itself && !is_covered;
       if (row.resolve_pending || now - problem.last >= rule.resolved_after) {
         problem.resolved = true;
         row.window = now;
         touch(row);
         if (is_logged) updates.push_back({Change::ended, problem});
       } else if (!is_logged) {
-        continue;
+        row.reported = now;
       } else if (row.reported.ms == 0) {
         updates.push_back({Change::began, problem});
         row.reported = now;

@@ -50,9 +50,13 @@ std::string finding_of(const Problem& problem);
 // Returns the advice on how to fix the problem, with its fields filled in.
 std::string remedy_of(const Problem& problem);
 
+// Returns the subject of ProblemKind::handshakes_fail for a port number.
+std::string port_subject(std::string_view port);
+
 // Returns the first three problems of each kind; Problem::others of the third counts the rest. One
 // cause often affects many subjects, such as all devices that lack a certificate, and they must not
-// hide other problems. Omits problems that are effects of others.
+// hide other problems. Omits problems that are effects of others, and the failed handshakes of
+// single addresses on a port where most handshakes fail.
 std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all);
 
 class Problems {

@@ -101,6 +101,39 @@ TEST_CASE("a handshake that failed is reported for its address") {
   CHECK(lab.context().telemetry.notes.problems.list().size() == 2);
 }
 
+TEST_CASE("a listener on which most handshakes fail is one problem, until most succeed") {
+  Lab lab;
+  const std::string listener = "mqtts://0.0.0.0:8883?cert=a";
+  Problems& problems = lab.context().telemetry.notes.problems;
+  const auto fail = [&](int host, const std::string& url) {
+    lab.step(HandshakeFailed{{},
+                             HandshakeFailed::Kind::server_certificate,
+                             "192.0.2." + std::to_string(host) + ":1",
+                             url,
+                             "unknown ca"});
+  };
+  lab.advance(1s);
+  for (int host = 1; host <= 12; ++host) fail(host, listener);
+  fail(99, "mqtts://0.0.0.0:8884");
+  const auto shown = first_of_each_kind(problems.list());
+  REQUIRE(shown.size() == 2);
+  CHECK(shown[0].subject == "port 8883");
+  CHECK(finding_of(shown[0]) ==
+        "Most handshakes fail: 12 of 12 within a minute. The latest, from 192.0.2.12: Does not "
+        "accept the certificate of port 8883 (unknown ca).");
+  CHECK(remedy_of(shown[0]).starts_with("Install the CA certificate"));
+  CHECK(shown[1].subject == "192.0.2.99");
+  CHECK(problems.list().size() == 14);
+  CHECK(problems.poll(shown[0].last).size() == 2);
+  const auto is_open_after_successes = [&](const std::string& url) {
+    for (int i = 0; i < 22; ++i) lab.open(from("192.0.2.7:1", url));
+    problems.poll(shown[0].last);
+    return problems.is_open(ProblemKind::handshakes_fail, "port 8883");
+  };
+  CHECK(is_open_after_successes("mqtt://0.0.0.0:1883"));
+  CHECK_FALSE(is_open_after_successes(listener));
+}
+
 TEST_CASE("a program that publishes what it receives is a loop, one that measures is none") {
   Lab lab;
   const auto run = [&](const std::string& client_id, bool same) {
