@@ -154,6 +154,7 @@ Lsn Primary::settled() const {
 
 bool Primary::release_state(const std::function<void(const TableChanges&)>& write) {
   if (has_dropped_changes_ || !effects_.record.empty()) return false;
+  materialiser_.continue_collecting();
   if (const auto changes = materialiser_.take(position_.lsn)) write(*changes);
   if (materialiser_.under_way()) tables_written();
   State& state = broker_.context().state;
