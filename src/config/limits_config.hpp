@@ -41,7 +41,6 @@ struct LimitsConfig {
   std::uint32_t max_session_expiry_s = 0xFFFFFFFF;  // 0xFFFFFFFF means no limit.
   std::uint32_t session_expiry_v3_s = 2'592'000;    // For MQTT 3 clients: 30 days; 0 means never.
   Milliseconds connect_timeout = 10s;               // The longest time from accept to CONNECT.
-  Seconds handshake_grace = 50s;                    // The extra time for a TLS handshake.
   std::uint32_t max_topic_levels = 200;
   std::uint32_t max_subscriptions = 100'000;  // Per session.
   std::uint32_t outbox_bytes = 4'194'304;     // Unsent output per connection.

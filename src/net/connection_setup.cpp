@@ -22,6 +22,8 @@ using SetupClock = std::chrono::steady_clock;
 
 // Handshake steps per turn, so that other sockets are not delayed.
 constexpr std::size_t kStepsMax = 4;
+// A handshake may take this many times limits.connect_timeout_ms, unless its memory is needed.
+constexpr int kHandshakeTimeouts = 6;
 constexpr Seconds kRefusalLogInterval = 1s;
 constexpr Seconds kRefusalMax = 1s;  // The time for a client to read why it was refused.
 
@@ -84,13 +86,15 @@ bool ConnectionSetup::wants_input(const ClientSocket& socket) const {
 
 void ConnectionSetup::check(ClientSocket& socket, TimePoint now) {
   const Newcomer& late = newcomer_of(socket);
-  const bool is_late = late.handshake != Newcomer::Handshake::queued &&
-                       now - late.began_at >= limits_.of(0).connect_timeout;
+  const bool is_patient = socket.phase == Phase::handshaking && !is_crowded_ &&
+                          late.handshake == Newcomer::Handshake::running;
+  const bool is_late =
+      late.handshake != Newcomer::Handshake::queued &&
+      now - late.began_at >= limits_.of(0).connect_timeout * (is_patient ? kHandshakeTimeouts : 1);
   if (is_late && socket.phase == Phase::proxy_header)
     return refuse_header(socket, "it took longer than limits.connect_timeout_ms");
   if (is_late && socket.phase == Phase::handshaking)
-    return refuse_handshake(
-        socket, "the handshake exceeded limits.connect_timeout_ms and limits.handshake_grace_s");
+    return refuse_handshake(socket, "the handshake took longer than limits.connect_timeout_ms");
   if (is_late) return refuse_upgrade(socket, refuse_late_upgrade());
   callbacks_.watch(socket);
 }
@@ -173,6 +177,7 @@ void ConnectionSetup::begin_turn() {
   const std::size_t running_max = limits_.buffers().handshake_bytes / kHandshakeBytes;
   for (std::size_t steps = std::exchange(handshake_steps_, 0); steps < kStepsMax; ++steps) {
     const auto start = handshakes_.start_next(running_max);
+    is_crowded_ = !start && handshakes_.has_waiting();
     if (!start) return;
     if (start->evicted)
       refuse_handshake(*callbacks_.find(*start->evicted),
@@ -180,7 +185,7 @@ void ConnectionSetup::begin_turn() {
     ClientSocket& socket = *callbacks_.find(start->begins);
     Newcomer& client = newcomer_of(socket);
     client.handshake = Newcomer::Handshake::admitted;
-    client.began_at += SetupClock::now() - client.queued_at + limits_.of(0).handshake_grace;
+    client.began_at += SetupClock::now() - client.queued_at;
     callbacks_.update_interest(socket);
   }
   if (handshakes_.has_waiting()) callbacks_.schedule_turn();
@@ -222,7 +227,7 @@ bool ConnectionSetup::advance_handshake(ClientSocket& socket, bool has_ended) {
     return false;
   }
   handshakes_.remove(socket.id);
-  client.began_at = std::min(client.began_at, SetupClock::now());  // Drops the unused grace.
+  client.began_at = SetupClock::now();
   callbacks_.count(tls.resumed() ? NetEvent::tls_resumed : NetEvent::tls_full);
   // A user name from the proxy takes precedence.
   SharedString& user = client.origin->certificate_user;

@@ -88,7 +88,7 @@ class ConnectionSetup {
  private:
   struct Newcomer {
     std::unique_ptr<Origin> origin;
-    // The time of the accept, plus the wait in the HandshakeQueue and limits.handshake_grace_s.
+    // The time of the accept plus the wait in the HandshakeQueue, or the end of the handshake.
     TimePoint began_at;
     TimePoint queued_at;
     ProxyUse proxy = ProxyUse::none;
@@ -122,6 +122,7 @@ class ConnectionSetup {
   std::unordered_map<ConnectionId, Newcomer> newcomers_;
   HandshakeQueue handshakes_;
   std::size_t handshake_steps_ = 0;  // The number of steps in this turn.
+  bool is_crowded_ = false;  // Handshakes are waiting because the others have all the memory.
   TimePoint refusal_logged_at_;
 };
 

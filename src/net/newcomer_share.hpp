@@ -1,7 +1,7 @@
 // newcomer_share decides which unfinished TLS connections a full broker may close to make room. A
 // slow device looks like an idle attacker, so each address keeps its oldest connections, and these
-// can finish. The shares add up to half of the connections, or to one for each address, so a few
-// addresses cannot hold all the room. A pure function; any thread.
+// can finish. At most half of the connections are kept, so no number of addresses can hold all the
+// room. A pure function; any thread.
 #pragma once
 
 #include "base/ip_address.hpp"

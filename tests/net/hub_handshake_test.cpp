@@ -168,7 +168,6 @@ TEST_CASE("the core hears nothing of a handshake that does not end") {
   const TlsLab lab;
   LimitsConfig limits;
   limits.connect_timeout = 100ms;
-  limits.handshake_grace = 0s;
   Loopback loop(limits);
   auto silent = dial(loop, lab.context(), lab.settings);
   auto half = dial(loop, lab.context(), lab.settings);

@@ -10,7 +10,8 @@
 
 namespace tandemq {
 
-TEST_CASE("each address keeps its oldest newcomers, and a few addresses cannot keep all the room") {
+TEST_CASE(
+    "each address keeps its oldest newcomers, and all together keep at most half of the room") {
   CHECK(beyond_share({}).empty());
   std::mt19937 random(1);
   for (int run = 0; run < 300; ++run) {
@@ -32,9 +33,11 @@ TEST_CASE("each address keeps its oldest newcomers, and a few addresses cannot k
         most_kept = std::max(most_kept, ++kept[addresses[i]]);
       }
     }
-    for (const auto& loser : losers) REQUIRE(kept[loser] == std::max<std::size_t>(most_kept, 1));
-    REQUIRE(addresses.size() - beyond.size() <= std::max(addresses.size() / 2, kept.size()));
-    if (kept.size() == 1) REQUIRE(most_kept >= addresses.size() / 2);
+    const std::size_t half = std::max<std::size_t>(addresses.size() / 2, 1);
+    REQUIRE(addresses.size() - beyond.size() <= half);
+    if (addresses.size() - beyond.size() == half) continue;
+    for (const auto& loser : losers) REQUIRE(kept[loser] == most_kept);
+    REQUIRE(kept.size() > 1);
   }
 }
 

@@ -75,12 +75,9 @@ constexpr ConfigOption kLimitOptions[] = {
      "more slowly from a client that exceeds it. 0 means no limit."},
     {"limits.connect_timeout_ms",
      [](Config& c) -> ConfigField { return &c.limits.connect_timeout; }, number(100, 600'000),
-     kLive, "The time that a new connection has to send its CONNECT, in milliseconds."},
-    {"limits.handshake_grace_s", [](Config& c) -> ConfigField { return &c.limits.handshake_grace; },
-     number(0, 600), kLive,
-     "The time that a TLS handshake may take in addition to limits.connect_timeout_ms, in seconds. "
-     "A microcontroller can need many seconds for it. A connection that sends nothing gets no "
-     "extra time."},
+     kLive,
+     "The time that a new connection has to send its CONNECT, in milliseconds. A TLS handshake "
+     "before that may take six times as long, because a microcontroller can need many seconds."},
     {"limits.max_packet_size", [](Config& c) -> ConfigField { return &c.limits.max_packet_size; },
      size(128, kPacketSizeMax), kLive,
      "The largest packet that a client may send, including its headers. An MQTT 5 client that "
@@ -228,7 +225,8 @@ constexpr ConfigOption kLimitOptions[] = {
     {"mqtt.dead_letter_topic", [](Config& c) -> ConfigField { return &c.mqtt.dead_letter_topic; },
      any(), kLive,
      "A topic prefix for dropped messages, which are republished as PREFIX/REASON/TOPIC. Messages "
-     "that are on disk only (see memory.message_cache_bytes) are counted but not republished. If "
+     "that are on disk only (see memory.message_cache_bytes) are counted but not republished. "
+     "That includes most of the backlog of a broker that was started without this setting. If "
      "empty, dropped messages are only counted."},
     {"mqtt.server_reference", [](Config& c) -> ConfigField { return &c.mqtt.server_reference; },
      any(), kLive,

@@ -226,8 +226,7 @@ def test_slow_devices_replace_their_old_connections_on_a_full_broker(door):
 
 @pytest.mark.also_without_net_threads
 def test_stalled_handshakes_end(daemon, door):
-    one = daemon(door.option(), ANY_PORT, "--limits.connect_timeout_ms=1000",
-                 "--limits.handshake_grace_s=1")
+    one = daemon(door.option(), ANY_PORT, "--limits.connect_timeout_ms=500")
     with stalled_handshakes(door) as stalled:
         for stranger in stalled:
             with contextlib.suppress(ConnectionError):

@@ -34,7 +34,7 @@ class Fortress:
             f"--listener=ws://0.0.0.0:{self.web_port}/mqtt",
             f"--auth.password_file={passwords}", f"--auth.acl_file={rules}",
             f"--config={config}" if config else f"--limits.connect_timeout_ms={CONNECT_TIMEOUT_MS}",
-            "--limits.handshake_grace_s=1", "--limits.max_packet_size=1M",
+            "--limits.max_packet_size=1M",
             "--limits.outbox_bytes=1M",
             f"--limits.max_retained_messages={RETAINED_MAX}",
             f"--limits.max_subscriptions={SUBSCRIPTIONS_MAX}",
