@@ -285,10 +285,11 @@ Result<ConfigRows> ConfigService::change(const View& view, ConfigEdits edits,
 Result<ConfigRows> ConfigService::list_outdated(const View& view, const Json& arguments) {
   auto reviewed = review_files(view, arguments.value("skip_large", false));
   if (!reviewed) return tl::unexpected(reviewed.error());
-  if (arguments.value("keep_large", false))
-    std::erase_if(*reviewed, [&](const LocalCopy& copy) {
-      return copy.is_large() && needs_pull(copy, view.history);
-    });
+  const auto is_put_off = [&](const LocalCopy& copy) {
+    return copy.is_large() && needs_pull(copy, view.history);
+  };
+  if (arguments.value("keep_large", false) && std::erase_if(*reviewed, is_put_off) > 0)
+    review_later();
   const auto offered =
       configuration_.offer(*reviewed, view.history, arguments.value("discard", false));
   // Record the offer on the disk before the file can be written.
