@@ -230,7 +230,10 @@ bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std
     const SharedOffer offer{move.message.get(), move.size, move.qos, enough, all.reclaimed};
     const SharedChoice recipient = choose_member(step, move.share, *members, offer, session.id);
     all.members_checked += members->size();
-    if (!recipient || recipient.availability > worst) {
+    // A member may have taken its window from a queue that has filled up since.
+    const bool goes_back = !returns && delivery.phase != DeliveryPhase::queued && recipient &&
+                           recipient.availability == Availability::full;
+    if (!goes_back && (!recipient || recipient.availability > worst)) {
       // A session that returns gets them then. If it has ended, another message may still fit.
       if (returns || !recipient || recipient.availability == Availability::not_queued ||
           all.members_checked > kMembersCheckedMax)

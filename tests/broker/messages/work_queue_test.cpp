@@ -71,6 +71,23 @@ Config without_cache() {
 
 }  // namespace
 
+TEST_CASE("the window of a clean member goes back to a queue that has filled up since") {
+  Config config = quiet();
+  config.limits.max_queued_messages = 3;
+  Lab lab(config);
+  Client& slow = start_worker(lab, windowed("slow", 1));
+  publish_jobs(lab, 4);
+  Client& clean = start_worker(lab, windowed("clean", 2, 0));
+  REQUIRE(clean.drain().size() == 2);
+  Client& publisher = lab.join(v5("later"));
+  for (int i = 0; i < 2; ++i) publisher.publish("t", "more", 1);
+  const std::uint64_t held = lab.state().queued_count() + lab.state().inflight_count();
+  const std::uint64_t waiting = lab.state().find_session("clean")->outgoing.queued_count();
+  clean.lose();
+  CHECK(finish_jobs(slow).size() >= held - waiting);
+  CHECK(lab.drops(DropReason::session_ended) <= waiting);
+}
+
 TEST_CASE("a fast member does all jobs except those in the window of a slow one") {
   Lab lab;
   Client& slow = start_worker(lab, windowed("slow", 2));
