@@ -38,8 +38,6 @@ constexpr const char* kDamaged = "/store.damaged";
 constexpr const char* kRefilled = "/quarantine/refilled";
 // A repair holds all messages in memory. Larger tables are repaired only if the operator asks.
 constexpr std::uint64_t kAutoRepairBytesMax = 256U << 20U;
-// A start loads only the oldest bodies and the retained ones. Others are read when they are sent.
-constexpr std::uint64_t kLoadedBodiesMax = 1U << 20U;
 
 // The advice is for a single node that refuses to start, and misleads once a repair is under way.
 std::string without_advice(std::string text) {
@@ -95,7 +93,9 @@ class Opener {
     data.state = std::make_unique<State>();
     const auto begin = std::chrono::steady_clock::now();
     RecoverOptions recover_options;
-    recover_options.message_cache_bytes = tolerant ? UINT64_MAX : loaded_bodies_bytes();
+    recover_options.message_cache_bytes = tolerant ? UINT64_MAX : buffers_.bodies_bytes;
+    // A dropped message becomes a dead letter only if its body is in memory.
+    recover_options.fills_cache = tolerant || !config_.mqtt.dead_letter_topic.empty();
     recover_options.checks_invariants = tolerant;
     recover_options.progress = [this](const std::string& text) { report_progress(text); };
     Recovery recovery = recover(*data.store, *data.state, recover_options);
@@ -132,12 +132,6 @@ class Opener {
  private:
   [[nodiscard]] std::string directory(const std::string& name) const {
     return fmt::format("{}/{}", config_.data_dir, name);
-  }
-
-  // A dropped message becomes a dead letter only if its body is in memory.
-  [[nodiscard]] std::uint64_t loaded_bodies_bytes() const {
-    if (!config_.mqtt.dead_letter_topic.empty()) return buffers_.bodies_bytes;
-    return std::min(buffers_.bodies_bytes, kLoadedBodiesMax);
   }
 
   // Only whole WAL segments are deleted, so a small log needs small segments.

@@ -80,8 +80,17 @@ class Recoverer {
     result_.rows += count;
   }
 
+  // A member that leaves can hand a message to a clean session only from memory, and the delay of a
+  // sink is the age of its oldest message.
+  [[nodiscard]] std::uint64_t loaded_bytes_max() const {
+    constexpr std::uint64_t kOldestBytes = 1U << 20U;
+    const bool needs_all = options_.fills_cache || state_.subscriptions().counts().groups > 0 ||
+                           !state_.sinks().empty();
+    return std::min(options_.message_cache_bytes, needs_all ? UINT64_MAX : kOldestBytes);
+  }
+
   void restore(Table table, ByteView key, ByteView value) {
-    const bool has_room = state_.body_bytes() < options_.message_cache_bytes;
+    const bool has_room = table == Table::messages && state_.body_bytes() < loaded_bytes_max();
     const auto needs_body = [this, has_room](MessageId id) {
       return has_room || std::ranges::binary_search(retained_, id);
     };

@@ -39,6 +39,9 @@ struct Recovery {
 
 struct RecoverOptions {
   std::uint64_t message_cache_bytes = UINT64_MAX;
+  // If false, only the retained bodies and the oldest others are loaded, unless there are shared
+  // subscriptions or sinks. The rest is read when it is sent.
+  bool fills_cache = true;
   // Called periodically: "loading messages: 1200000".
   std::function<void(const std::string&)> progress;
   // Whether to run State::check(). It finds bugs, not damage, and visits everything once more.

@@ -107,7 +107,7 @@ std::vector<std::string> quarantined(const Config& config) {
 
 }  // namespace
 
-TEST_CASE("a start leaves the bodies of a long queue on disk, unless dead letters need them") {
+TEST_CASE("a start leaves the bodies of a long queue on disk, unless something needs them") {
   const TempDirectory directory;
   Config config = config_of(directory);
   {
@@ -121,7 +121,14 @@ TEST_CASE("a start leaves the bodies of a long queue on disk, unless dead letter
     write_tables(data);
   }
   CHECK(open_or_fail(config).state->packed_message_count() == 80);
-  config.mqtt.dead_letter_topic = "dead";
+  SUBCASE("dead letters") {
+    config.mqtt.dead_letter_topic = "dead";
+  }
+  SUBCASE("a shared subscription") {
+    Data data = open_or_fail(config);
+    write(data, {Subscribed{kAnn, "$share/g/t", 1, 0}});
+    write_tables(data);
+  }
   CHECK(open_or_fail(config).state->packed_message_count() == 0);
 }
 
