@@ -4,7 +4,7 @@
 
 LONG_PARTS := sim scaled pair failovers budgets bench bridges kafka sparkplug machines \
               plant-machines plant-network plant-failures plant-random containers kubernetes \
-              arm64 newest fuzz soak
+              connections arm64 newest fuzz soak
 .PHONY: long long-setup $(LONG_PARTS:%=long-%)
 
 # Runs PART, or else all parts in turn. A failed part does not stop the others. With CI set, a
@@ -73,6 +73,8 @@ long-containers:
 	$(call long_tests,docker kubernetes_witness)
 long-kubernetes:
 	$(call long_tests,kubernetes)
+long-connections:
+	$(call long_tests,connections)
 long-arm64:
 	$(STEP) packaging/install_deps <(echo g++-aarch64-linux-gnu)
 	$(STEP) packaging/unpack <(echo qemu-user-static qemu-aarch64-static) $(dir $(TOOLS))
