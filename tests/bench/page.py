@@ -20,6 +20,7 @@ import traceback
 import bridges  # It also makes `support` importable.
 import durable
 import failovers
+import fleet_page
 import kafka
 import plant
 import replicated
@@ -102,6 +103,7 @@ SECTIONS = {
     "saturation": plant.saturation_section,
     "memory": plant.memory_section,
     "sessions": million_sessions,
+    "fleet": fleet_page.section,
     "durability": durable.section,
     "standby": replicated.section,
     "failover": takeover.section,
