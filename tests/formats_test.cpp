@@ -112,7 +112,7 @@ TEST_CASE("the sample of each supported format is recovered exactly") {
     CHECK(state.digest() == digest);
 
     State lean;  // Without the bodies.
-    CHECK(report_of(recover(store, lean, RecoverOptions{0, {}})) == "");
+    CHECK(report_of(recover(store, lean, RecoverOptions{0, true, {}})) == "");
     CHECK(lean.digest() == digest);
 
     store.write_tables(state.collect_changes(recovery.position));

@@ -113,7 +113,7 @@ TEST_CASE("a start without bodies finds the same State and the same damage as on
     if (is_damaged) damage_row(sample.store, table, rows[random() % rows.size()].first);
 
     const Recovered full(sample.store);
-    const Recovered lean(sample.store, {0, {}, false});
+    const Recovered lean(sample.store, {0, true, {}, false});
     CHECK(lean.report.empty() == !is_damaged);
     CHECK(lean.report == full.report);
     CHECK(lean.state.check().empty());
@@ -128,7 +128,7 @@ TEST_CASE("a start without bodies finds the same State and the same damage as on
 TEST_CASE("the log may retain a message whose body a start has left on disk") {
   Sample sample;
   sample.history.record({RetainedSet{MessageId{2}}});
-  const Recovered recovered(sample.store, {0, {}});
+  const Recovered recovered(sample.store, {0, true, {}});
   CHECK(recovered.report == "");
   CHECK(recovered.state.digest() == sample.history.state.digest());
 }
