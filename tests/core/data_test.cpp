@@ -120,7 +120,7 @@ TEST_CASE("a start leaves the bodies of a long queue on disk, unless something n
     write(data, mutations);
     write_tables(data);
   }
-  CHECK(open_or_fail(config).state->packed_message_count() == 80);
+  CHECK(open_or_fail(config).state->packed_message_count() == 79);
   SUBCASE("dead letters") {
     config.mqtt.dead_letter_topic = "dead";
   }

@@ -185,7 +185,7 @@ TEST_CASE("the core hears nothing of a handshake that does not end") {
 TEST_CASE("a handshake that has begun outlasts the connect timeout, but a silent client does not") {
   const TlsLab lab;
   LimitsConfig limits;
-  limits.connect_timeout = 100ms;
+  limits.connect_timeout = 900ms;  // The hub checks once a second.
   Loopback loop(limits);
   auto slow = dial(loop, lab.context(), lab.settings);
   CHECK_FALSE(slow->shake());

@@ -260,11 +260,12 @@ std::optional<std::size_t> take_work(Step& step, Connection& connection) {
     return 0;
   }
   if (would_fill_outbox(step.context, connection, delivery)) return std::nullopt;
-  taker.turn = share + 1;
   if (delivery.on_disk()) {
     fetch_shared(step, connection, found->holder->outgoing, delivery, group.holders.size());
     return 0;
   }
+  // Not before a fetch: with a small cache, the groups would evict each other's bodies in turn.
+  taker.turn = share + 1;
   const std::size_t size = delivery.size();
   const bool has_window = delivery.qos != mqtt::QoS::at_most_once;
   move_to_member(step, member, found->holder->id, delivery);

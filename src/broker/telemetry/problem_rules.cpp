@@ -101,9 +101,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Check the disk, the load and the network of that machine, and run 'tandemqctl doctor' "
      "there."},
     {Kind::long_step, "long_step", 1, 1min, 2min,
-     "Served no client and sent no heartbeat for {detail}, because of {other}.",
-     "In a pair, a step longer than heartbeat.timeout_ms causes a failover. If this recurs, raise "
-     "that setting and report the operation as a bug."},
+     "Served no client for {detail}, because of {other}.",
+     "If this recurs, see docs/reference/failures.md for the limit that shortens the operation."},
     {Kind::queue_full, "queue_full", 1, 1min, 1min, "Its queue is full: {detail}.",
      "Reconnect this client. If it is gone for good, delete its session with these messages: "
      "tandemqctl sessions delete {subject argument}"},
