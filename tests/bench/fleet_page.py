@@ -17,7 +17,7 @@ ran on {date}.
 
 - **Slow devices** need 2.5 s for their part of a TLS handshake. After the failover, tandemq's time
   is compared with that of a Mosquitto that has just started.
-- A **broadcast** is one of 62 QoS 1 messages for offline sessions. No client is served during a step.
+- A **broadcast** is one of 62 QoS 1 messages for offline sessions. A step holds up the heartbeats.
 - The **workers** have a Receive Maximum of 10. One needs 1 ms for a job, and the other 1 s.
 
 """
@@ -34,7 +34,8 @@ def figures(run):
         (*slow, "--failover"): [("5,000 slow devices return after a failover", *beside_mosquitto)],
         ("broadcasts", f"--flashmq={run.FLASHMQ}"): [
             ("Broadcast to 30,000 sessions, pair: CPU per receiver",
-             r"(?s)receiver: (\S+ µs).*FlashMQ: (\S+) .*ratios (\S+)", "{0}", "FlashMQ {1} µs", "{2}"),
+             r"(?s)receiver: (\S+ µs).*FlashMQ: (\S+) .*ratios (\S+)",
+             "{0}", "FlashMQ {1} µs", "{2}"),
             ("The same: longest step of either node", LONGEST_STEP, "{0}", "–", "–")],
         ("broadcasts", "--sessions=100000"): [
             ("The same with 100,000 sessions", LONGEST_STEP, "{0}", "–", "–")],
