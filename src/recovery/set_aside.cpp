@@ -53,11 +53,6 @@ bool is_sparkplug_data(const Message& message) {
   return parse_sparkplug(message.topic).type != SparkplugTopic::Type::none;
 }
 
-// The reserved topics have the positions of sinks and the Sparkplug certificates.
-bool is_from_client(const Message& message) {
-  return !message.is_will() && !is_reserved(message.topic);
-}
-
 // A summary of the records of a tail. A damaged tail is read as far as possible.
 struct TailSurvey {
   SetAsideNote note;
@@ -66,7 +61,13 @@ struct TailSurvey {
   MessageId first{UINT64_MAX};                // The first message.
   std::map<std::string, MessageId> retained;  // The last value of each topic; none if deleted.
   std::set<std::string> rebirths;             // The NCMD topics of the edge nodes that published.
+  std::set<MessageId> unmarked_wills;         // See survey_record().
 
+  // The reserved topics have the positions of sinks and the Sparkplug certificates.
+  [[nodiscard]] bool is_from_client(const Message& message) const {
+    return !message.is_will() && !unmarked_wills.contains(message.id) &&
+           !is_reserved(message.topic);
+  }
   void cover(Instant at) {
     note.first_at = std::min(note.first_at, at);
     note.last_at = std::max(note.last_at, at);
@@ -95,7 +96,10 @@ void survey_record(TailSurvey& survey, const OpenedRecord& record) {
     survey.acknowledges = true;
     survey.cover(record.at);
   }
+  const WillCleared* last_cleared = nullptr;
   for (const Mutation& mutation : record.mutations) {
+    if (std::holds_alternative<Discarded>(mutation)) continue;  // It may make room for a will.
+    const auto* const before = std::exchange(last_cleared, std::get_if<WillCleared>(&mutation));
     if (std::holds_alternative<ConfigPut>(mutation))
       survey.configures = survey.note.needs_review = true;
     // This may be an expiry, but also a deletion that was acknowledged, and that no replay repeats.
@@ -107,6 +111,13 @@ void survey_record(TailSurvey& survey, const OpenedRecord& record) {
     const auto* const stored = std::get_if<MessageStored>(&mutation);
     if (stored == nullptr) continue;
     const Message& message = *stored->message;
+    // Version 1.0.0 did not mark its wills. A retained one follows the WillCleared of its client.
+    // So could that client's own message, if it did not wait for its CONNACK.
+    if (before != nullptr && before->client_id == message.publisher) {
+      survey.unmarked_wills.insert(message.id);
+      survey.note.needs_review = true;
+      survey.cover(record.at);
+    }
     survey.first = std::min(survey.first, message.id);
     if (message.retain && !message.payload.empty()) survey.retained[message.topic] = message.id;
     survey.count(message);
@@ -122,7 +133,8 @@ class ReplayWriter {
 
   // Leaves out the messages that are never replayed.
   void add(const ReplayedMessage& replayed) {
-    if (is_from_client(replayed.message) && !is_sparkplug_data(replayed.message)) put(replayed);
+    const Message& message = replayed.message;
+    if (survey_.is_from_client(message) && !is_sparkplug_data(message)) put(replayed);
   }
   // Adds the deletions of retained values, and the requests for a rebirth.
   Result<void> finish() {
@@ -259,14 +271,9 @@ Result<void> write_unaddressed(const std::string& path) {
   if (!survey.acknowledges) return failure("{} has no readable messages to replay.", path);
   ReplayWriter writer(path, survey);
   for_each_record(path, [&](const OpenedRecord& record) {
-    // Version 1.0.0 did not mark its wills. A retained one follows the WillCleared of its client.
-    const WillCleared* cleared = nullptr;
     for (const Mutation& mutation : record.mutations) {
-      if (std::holds_alternative<Discarded>(mutation)) continue;  // It makes room for the will.
-      const WillCleared* const before = std::exchange(cleared, std::get_if<WillCleared>(&mutation));
       const auto* const stored = std::get_if<MessageStored>(&mutation);
       if (stored == nullptr) continue;
-      if (before != nullptr && before->client_id == stored->message->publisher) continue;
       const auto last = survey.retained.find(stored->message->topic);
       const bool is_retained = last != survey.retained.end() && last->second == stored->message->id;
       writer.add({*stored->message, is_retained, true});
