@@ -118,7 +118,6 @@ bool CommitQuorum::needs_standby_flush() const {
   return config_.mode == ReplicationMode::flushed || awaited_.flushed != UINT64_MAX;
 }
 
-// Returns the first record for which an output waits on the standby.
 Lsn CommitQuorum::first_awaited() const {
   Lsn lsn = config_.mode == ReplicationMode::async ? UINT64_MAX : point_.standby_lsn() + 1;
   const Durable& standby = point_.standby();

@@ -82,6 +82,8 @@ class CommitQuorum {
   [[nodiscard]] bool needs_flush() const;
   // Returns whether commits need the standby to flush its log.
   [[nodiscard]] bool needs_standby_flush() const;
+  // Returns the first record for which an output waits on the standby.
+  [[nodiscard]] Lsn first_awaited() const;
   // Returns since when commits have waited for the standby, at the earliest since its admission.
   // Returns never if no commit waits.
   [[nodiscard]] Instant waiting_since() const;
@@ -93,8 +95,6 @@ class CommitQuorum {
   [[nodiscard]] Instant admission_at() const;
 
  private:
-  [[nodiscard]] Lsn first_awaited() const;
-
   const ReplicationConfig& config_;
   const RecentLog& log_;
   CommitPoint point_;

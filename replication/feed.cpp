@@ -15,6 +15,8 @@ namespace {
 // client that sends without reading its responses, so such a client would outrun the standby until
 // it counts as lost.
 constexpr std::uint64_t kLagBytesMax = 4U << 20U;
+// A standby that is busy with pages may keep a commit waiting for this many timeouts.
+constexpr int kBusyTimeouts = 5;
 
 std::uint64_t records_between(Lsn from, Lsn to) {
   return to - std::min(from, to);
@@ -97,6 +99,7 @@ void Feed::receive(Frame&& frame, Instant now) {
       return hang_up("the standby acknowledges what was not sent", now);
     link_.on_ping_response(durable->ping);
     quorum_.standby(*durable);
+    if (durable->received < quorum_.first_awaited()) busy_at_ = link_.promised_at();
     stream_.send_records();
     quorum_.admit(*durable, may_admit(), now);
   } else if (const auto* taken = std::get_if<SnapshotTaken>(&frame)) {
@@ -176,8 +179,12 @@ void Feed::set_due(Instant now) {
   due_ = std::max(due_, now + 1ms);
 }
 
+// A Ping travels behind the records. So a standby that responds to one without having taken them is
+// applying a large record or collecting a round of its tables, and neither link nor disk is stuck.
 Instant Feed::silent_since() const {
-  return std::min(link_.last_frame_at(), std::max(quorum_.waiting_since(), disk_prompt_since_));
+  const Instant waiting_since = std::max(quorum_.waiting_since(), disk_prompt_since_);
+  const Instant excused_until = waiting_since + (kBusyTimeouts - 1) * config_.timeout;
+  return std::min(link_.last_frame_at(), std::clamp(busy_at_, waiting_since, excused_until));
 }
 
 // ---------------------------------------------------------------- a comparison

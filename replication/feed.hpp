@@ -183,6 +183,8 @@ class Feed {
   bool is_record_open_ = false;
   bool has_acknowledged_ = false;
   Instant lost_since_;  // Status::silent_since
+  // The time of the last Ping that the standby answered before it had taken the awaited record.
+  Instant busy_at_;
   // The time since which this node's own disk has kept up. Never: it is late now.
   Instant disk_prompt_since_;
   Instant due_ = Instant::never();

@@ -278,7 +278,7 @@ TEST_CASE("a standby that is silent is lost after the time-out") {
   CHECK(lab.feed.status(lab.now).phase == Phase::absent);
 }
 
-TEST_CASE("a standby that answers pings but takes no record is lost after the time-out") {
+TEST_CASE("a standby that repeats its progress but answers no later ping is lost in time") {
   FeedLab lab;
   lab.pair();
   lab.append();

@@ -337,3 +337,27 @@ TEST_CASE("what the status says of a standby that streams") {
   CHECK(lab.feed.status(lab.now).lag_bytes == 0);
   CHECK(lab.feed.status(lab.now).lag_records == 0);
 }
+
+TEST_CASE("a standby that is busy with pages gets five time-outs, but its disk gets only one") {
+  // Returns when the standby is lost. It answers each ping, and takes the record at `taken_after`.
+  const auto lost_after = [](Milliseconds taken_after) {
+    FeedLab lab;
+    lab.pair();
+    const Lsn before = lab.log.end().lsn;
+    const Instant began = lab.now;
+    lab.append();
+    while (!lab.feed.take_hang_up() && lab.now - began < 60s) {
+      const Lsn received = lab.now - began < taken_after ? before : before + 1;
+      for (const Ping& ping : lab.frames<Ping>())
+        lab.feed.receive(Durable{received, before, before, ping.number}, lab.now);
+      lab.pass(10ms);
+    }
+    return lab.now - began;
+  };
+  for (Milliseconds busy = 0ms; busy < 12s; busy += 370ms) {
+    CAPTURE(busy.count());
+    const Milliseconds expected = std::min<Milliseconds>(busy + 2s, 10s);
+    CHECK(lost_after(busy) <= expected);
+    CHECK(lost_after(busy) >= expected - 500ms);  // The distance between two pings, at most.
+  }
+}

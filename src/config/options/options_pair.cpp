@@ -83,9 +83,9 @@ constexpr ConfigOption kPairOptions[] = {
     {"replication.timeout_ms", [](Config& c) -> ConfigField { return &c.replication.timeout; },
      number(100, 60'000), kAfterRestart,
      "How long the other node may fail to respond before it counts as lost, in milliseconds. "
-     "Acknowledgements can be delayed for this long. A node also considers its own disk stalled "
-     "when a write takes this long (but at least 1000 ms); a primary then hands over to its "
-     "standby."},
+     "Acknowledgements can be delayed for this long, or five times as long by a standby that "
+     "responds but is busy. A node also considers its own disk stalled when a write takes this "
+     "long (but at least 1000 ms); a primary then hands over to its standby."},
     {"replication.max_lag_bytes",
      [](Config& c) -> ConfigField { return &c.replication.max_lag_bytes; },
      size(64 * kKilo, kKilo* kGiga), kAfterRestart,
