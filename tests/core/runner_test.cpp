@@ -152,3 +152,23 @@ TEST_CASE("no event overtakes the deferred rest of a step") {
   core.run();
   CHECK(core.filters.size() == 1);
 }
+
+TEST_CASE("a long step is reported with its operation, and a long wait is no step") {
+  BusyCore core;
+  asio::steady_timer wait(core.io, 100ms);
+  wait.async_wait([&core](const asio::error_code&) {
+    core.runner.post([](Primary&, Instant) {
+      for (const auto began = StepTimer::cpu_time(); StepTimer::cpu_time() - began < 60ms;) {
+      }
+    });
+  });
+  asio::steady_timer limit(core.io, 30s);
+  limit.async_wait([&core](const asio::error_code&) { core.io.stop(); });
+  std::string blamed;
+  core.runner.loop(50ms, [&](Milliseconds took, const std::string& operation) {
+    CHECK(took >= 60ms);
+    blamed = operation;
+    core.io.stop();
+  });
+  CHECK(blamed == "a command or a periodic check");
+}
