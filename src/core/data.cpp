@@ -38,6 +38,8 @@ constexpr const char* kDamaged = "/store.damaged";
 constexpr const char* kRefilled = "/quarantine/refilled";
 // A repair holds all messages in memory. Larger tables are repaired only if the operator asks.
 constexpr std::uint64_t kAutoRepairBytesMax = 256U << 20U;
+// Reading this much takes a few hundredths of a second, and covers all messages of most plants.
+constexpr std::uint64_t kVerifiedBytes = 16U << 20U;
 
 // The advice is for a single node that refuses to start, and misleads once a repair is under way.
 std::string without_advice(std::string text) {
@@ -77,7 +79,14 @@ class Opener {
   Opener(const Config& config, Logger& log, const std::function<void(const std::string&)>& progress)
       : config_(config), log_(log), progress_(progress) {}
 
-  Result<Data> open(bool tolerant) {
+  enum class Reading : std::uint8_t {
+    quick,     // Leaves unread the messages that the State does not need.
+    thorough,  // Reads all rows, because damage is suspected.
+    tolerant,  // Also sets damage aside.
+  };
+
+  Result<Data> open(Reading reading) {
+    const bool tolerant = reading == Reading::tolerant;
     RocksOptions options = options_of("store");
     if (tolerant)
       options.skipped = [this](const std::string& message) {
@@ -97,6 +106,7 @@ class Opener {
     // A dropped message becomes a dead letter only if its body is in memory.
     recover_options.fills_cache = tolerant || !config_.mqtt.dead_letter_topic.empty();
     recover_options.checks_invariants = tolerant;
+    if (reading == Reading::quick) recover_options.verified_bytes = kVerifiedBytes;
     recover_options.progress = [this](const std::string& text) { report_progress(text); };
     Recovery recovery = recover(*data.store, *data.state, recover_options);
     if (auto checked = check_repairable(recovery); !checked) return tl::unexpected(checked.error());
@@ -204,6 +214,11 @@ class Opener {
   std::vector<Damage> skipped_;
 };
 
+Opener::Reading first_reading(const NodeState& node, bool tolerant) {
+  const bool is_suspect = tolerant || node.damage == NodeState::Damage::found;
+  return is_suspect ? Opener::Reading::thorough : Opener::Reading::quick;
+}
+
 // Completes set_aside() if the process died between its two renames. The new store is complete
 // then.
 void finish_set_aside(const std::string& data_dir) {
@@ -247,7 +262,7 @@ bool is_unused(const Config& config, const NodeState& state, Logger& log,
                const std::function<void(const std::string&)>& progress) {
   const bool was_alone = state.role == NodeState::Role::solo || state.term_seen == Term{};
   if (!was_alone || state.outdated || state.sync != NodeState::Sync::none) return false;
-  const auto data = Opener(config, log, progress).open(false);
+  const auto data = Opener(config, log, progress).open(Opener::Reading::quick);
   return data && data->state->session_count() == 0 && data->state->message_count() == 0;
 }
 
@@ -329,7 +344,7 @@ Result<Data> open_single(const Config& config, const NodeState& node, bool toler
                    std::string(kAdvice));
   const bool is_lost = has_lost_store(config, node);
   if (is_lost) log.error("{}/store is missing: this node begins without data", config.data_dir);
-  auto data = Opener(config, log, progress).open(false);
+  auto data = Opener(config, log, progress).open(first_reading(node, tolerant));
   if (data && (is_lost || is_incomplete))
     data->missing = is_lost ? "the whole store" : "see data.dir/store.damaged";
   if (data && tolerant) {
@@ -337,7 +352,7 @@ Result<Data> open_single(const Config& config, const NodeState& node, bool toler
   }
   if (data || !tolerant) return data;
   log.warn("{}", without_advice(data.error().text));
-  return Opener(config, log, progress).open(true);
+  return Opener(config, log, progress).open(Opener::Reading::tolerant);
 }
 
 // Opens a store with the readable data, for 'promote --force'. If that fails, opens an empty one.
@@ -346,7 +361,7 @@ Result<Data> replace_damaged(const Config& config, bool tolerant, Logger& log,
   const std::string store = config.data_dir + "/store";
   if (!is_missing(store)) {
     if (tolerant || directory_bytes(store, ".sst") <= kAutoRepairBytesMax) {
-      auto repaired = Opener(config, log, progress).open(true);
+      auto repaired = Opener(config, log, progress).open(Opener::Reading::tolerant);
       if (repaired) return repaired;
       log.warn("the store cannot be repaired: {}", without_advice(repaired.error().text));
       std::error_code ignored;
@@ -357,7 +372,7 @@ Result<Data> replace_damaged(const Config& config, bool tolerant, Logger& log,
       return tl::unexpected(moved.error());
     log.warn("the whole store was set aside in {}", aside);
   }
-  auto data = Opener(config, log, progress).open(false);
+  auto data = Opener(config, log, progress).open(Opener::Reading::quick);
   if (data) data->missing = "the whole store";
   return data;
 }
@@ -374,7 +389,8 @@ Result<void> retire_damaged(const std::string& data_dir, const NodeState& node) 
 Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, Logger& log,
                          const std::function<void(const std::string&)>& progress) {
   Result<Data> data = failure(config.data_dir + "/store is missing", Error::Cause::damage);
-  if (!has_lost_store(config, node)) data = Opener(config, log, progress).open(false);
+  if (!has_lost_store(config, node))
+    data = Opener(config, log, progress).open(first_reading(node, tolerant));
   if (!data) {
     if (data.error().cause != Error::Cause::damage) return data;
     const std::string text = without_advice(data.error().text);

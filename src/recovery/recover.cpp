@@ -2,9 +2,12 @@
 
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "session/summary_rows.hpp"
 #include "store/bodies.hpp"
+#include "store/read_failure.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace tandemq {
@@ -67,32 +70,76 @@ class Recoverer {
   }
 
   void load(Table table) {
-    std::uint64_t count = 0;
-    const std::string title(name(table));
     state_.reserve(table, store_.estimated_rows(table));
-    const auto read = store_.read_table(table, [&](ByteView key, ByteView value) {
-      restore(table, key, value);
-      if (++count % kProgressEvery == 0)
-        report_progress(fmt::format("loading {}: {}", title, count));
+    rows_before_ = result_.rows;
+    const auto read = table == Table::messages ? load_messages() : load_rows(table, {});
+    if (read) return;
+    add({fmt::format("table {}", name(table)), read.error().text, {}, read.error().cause});
+  }
+
+  // Loads the rows from the key `from` on.
+  Result<void> load_rows(Table table, ByteView from) {
+    return store_.read_table(table, [&](ByteView key, ByteView value) {
+      if (key >= from) restore(table, key, value);
       return true;
     });
-    if (!read) add({"table " + title, read.error().text, {}, read.error().cause});
-    result_.rows += count;
+  }
+
+  Result<void> load_messages() {
+    const std::optional<std::string> summarised = store_.summarised_from();
+    std::optional<std::string> next;  // The first key that has not been loaded.
+    std::uint64_t bytes = 0;
+    auto read = store_.read_table(Table::messages, [&](ByteView key, ByteView value) {
+      if (summarised && key >= *summarised && bytes >= options_.verified_bytes && !has_room())
+        next = key;
+      if (!next) restore(Table::messages, key, value);
+      bytes += value.size();
+      return !next;
+    });
+    if (!read) return read;
+    // Damage in the summaries loses nothing, but only a repair gets rid of it.
+    if (options_.verified_bytes == UINT64_MAX)
+      return store_.read_summaries({}, [](ByteView, ByteView) {});
+    if (!next) return {};
+    read = store_.read_summaries(std::string(*next), [&](ByteView key, ByteView value) {
+      restore_summary(key, value);
+      next = std::string(key) + '\0';
+    });
+    return read ? read : load_rows(Table::messages, *next);
+  }
+
+  void count_row(Table table) {
+    if (const std::uint64_t count = ++result_.rows - rows_before_; count % kProgressEvery == 0)
+      report_progress(fmt::format("loading {}: {}", name(table), count));
+  }
+
+  // Falls back on the row itself if that may have a retained message, or the summary is unusable.
+  void restore_summary(ByteView key, ByteView value) {
+    if (const auto messages = read_summary_row(key, value)) {
+      const auto retained = std::ranges::lower_bound(retained_, messages->front().id);
+      const bool needs_bodies = retained != retained_.end() && *retained <= messages->back().id;
+      if (!needs_bodies && state_.restore_packed(key, *messages)) return count_row(Table::messages);
+    }
+    const Result<TableRow> row = store_.find(Table::messages, key);
+    if (!row) return add({"table messages", row.error().text, {}, cause_of(row.error().text)});
+    if (row->key == key) restore(Table::messages, key, row->value);
   }
 
   // A member that leaves can hand a message to a clean session only from memory, and the delay of a
   // sink is the age of its oldest message.
-  [[nodiscard]] std::uint64_t loaded_bytes_max() const {
+  [[nodiscard]] bool has_room() const {
     constexpr std::uint64_t kOldestBytes = 1U << 20U;
     const bool needs_all = options_.fills_cache || state_.subscriptions().counts().groups > 0 ||
                            !state_.sinks().empty();
-    return std::min(options_.message_cache_bytes, needs_all ? UINT64_MAX : kOldestBytes);
+    return state_.body_bytes() <
+           std::min(options_.message_cache_bytes, needs_all ? UINT64_MAX : kOldestBytes);
   }
 
   void restore(Table table, ByteView key, ByteView value) {
-    const bool has_room = table == Table::messages && state_.body_bytes() < loaded_bytes_max();
-    const auto needs_body = [this, has_room](MessageId id) {
-      return has_room || std::ranges::binary_search(retained_, id);
+    count_row(table);
+    const bool needs_all = table == Table::messages && has_room();
+    const auto needs_body = [this, needs_all](MessageId id) {
+      return needs_all || std::ranges::binary_search(retained_, id);
     };
     const auto restored = table == Table::messages ? state_.restore_messages(key, value, needs_body)
                                                    : state_.restore(table, key, value);
@@ -169,6 +216,7 @@ class Recoverer {
   State& state_;
   const RecoverOptions& options_;
   std::vector<MessageId> retained_;  // The retained messages of the tables, in order.
+  std::uint64_t rows_before_ = 0;    // The rows of the tables before the current one.
   Recovery result_;
 };
 

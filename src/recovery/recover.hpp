@@ -46,6 +46,9 @@ struct RecoverOptions {
   std::function<void(const std::string&)> progress;
   // Whether to run State::check(). It finds bugs, not damage, and visits everything once more.
   bool checks_invariants = true;
+  // After this many bytes of messages, a row whose bodies are not needed is loaded from its
+  // summary. Damage in such a row is found by the scrub, or when a message is sent.
+  std::uint64_t verified_bytes = UINT64_MAX;
 };
 
 // Loads the store's tables into `state`, and replays the log. Returns the position that it has

@@ -170,6 +170,8 @@ class State {
   // Loads a row of Table::messages, and leaves on disk the bodies that are not needed.
   Result<void> restore_messages(ByteView key, ByteView value,
                                 const std::function<bool(MessageId)>& needs_body);
+  // Loads a row of Table::messages from its summary (session/summary_rows.hpp).
+  Result<void> restore_packed(ByteView key, const std::vector<PackedMessage>& messages);
   void reserve(Table table, std::uint64_t rows);  // Reserves space for about `rows` rows.
   // Completes the loading: removes the messages that nothing refers to, which rows may still
   // contain.

@@ -4,6 +4,7 @@
 #include "journal/wire_fields.hpp"
 #include "session/rows.hpp"
 #include "session/state.hpp"
+#include "session/summary_rows.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -332,23 +333,27 @@ Result<void> State::restore_messages(ByteView key, ByteView value,
   bool usable = true;
   const auto read = visit_message_row(key, value, [&](const MessageView& message, ByteView bytes) {
     usable = usable && is_usable_topic(message.topic);
-    messages.push_back({message.id, message.expires_at, checksum(bytes, kMessageDigest),
-                        static_cast<std::uint32_t>(message.size()), 0});
+    messages.push_back(packed_message(message, bytes));
     if (needs_body(message.id)) bodies.push_back(std::make_shared<Message>(message.copy()));
   });
   if (!read) return read;
   if (messages.empty() || !usable) return inconsistent_fields();
-  const auto first = static_cast<MessageId>(Reader(key).u64());
-  if (!messages_->is_after_rows(first)) return failure("a later message already exists");
-  next_message_id_ =
-      std::max(next_message_id_, static_cast<MessageId>(number(messages.back().id) + 1));
-  messages_->add_row(first, messages);
+  if (auto restored = restore_packed(key, messages); !restored) return restored;
   for (const MessageRef& body : bodies) {
     StoredMessage& stored = *messages_->unpack(body->id);
     stored.body = body;
     evictable_.push_back(stored);
     body_bytes_ += body_cost(stored);
   }
+  return {};
+}
+
+Result<void> State::restore_packed(ByteView key, const std::vector<PackedMessage>& messages) {
+  const auto first = static_cast<MessageId>(Reader(key).u64());
+  if (!messages_->is_after_rows(first)) return failure("a later message already exists");
+  next_message_id_ =
+      std::max(next_message_id_, static_cast<MessageId>(number(messages.back().id) + 1));
+  messages_->add_row(first, messages);
   return {};
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/ensure.hpp"
 #include "os/files.hpp"
+#include "session/summary_rows.hpp"
 #include "store/disk_failure.hpp"
 #include "store/read_failure.hpp"
 #include "store/rocks_store_options.hpp"
@@ -23,6 +24,15 @@ const rocksdb::Slice kEnd("\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\
 
 void ensure_written(const rocksdb::Status& status) {
   if (!status.ok()) exit_on_disk_failure(status.ToString());
+}
+
+// Returns the row with the empty key among the summaries.
+std::string summaries_mark(MessageId from, const Position& at) {
+  std::string mark = message_key(from);
+  Writer writer(mark);
+  writer.u64(at.lsn);
+  writer.u64(at.chain);
+  return mark;
 }
 
 }  // namespace
@@ -63,7 +73,11 @@ void RocksStore::reclaim() {
 void RocksStore::write_tables(const TableChanges& changes) {
   pause_compactions_while_damaged();
   if (wal_->synced_lsn() < changes.at.lsn) sync();
-  for (const TableKey& row : changes.deletes) batch_->Delete(table(row.table), slice(row.key));
+  mark_summaries(changes.at);
+  for (const TableKey& row : changes.deletes) {
+    batch_->Delete(table(row.table), slice(row.key));
+    if (row.table == Table::messages) batch_->Delete(summaries(), slice(row.key));
+  }
   for (const KeptMessages& kept : changes.kept) {
     const std::string key = message_key(kept.row);
     rocksdb::PinnableSlice value;
@@ -71,16 +85,15 @@ void RocksStore::write_tables(const TableChanges& changes) {
         db_->Get(rocksdb::ReadOptions(), table(Table::messages), slice(key), &value);
     // A row that cannot be read keeps all its messages. The next start removes the unused ones.
     if (read.ok()) {
-      batch_->Put(table(Table::messages), slice(key), slice(keep_messages(kept, view(value))));
+      put_row(Table::messages, key, keep_messages(kept, view(value)));
     } else if (!read.IsNotFound()) {
       report_read_failure(damage_, "table messages cannot be read: " + read.ToString());
     }
   }
-  for (const TableRow& row : changes.puts)
-    batch_->Put(table(row.table), slice(row.key), slice(row.value));
+  for (const TableRow& row : changes.puts) put_row(row.table, row.key, row.value);
   for (const std::vector<MessageRef>& messages : changes.messages) {
     const TableRow row = message_row(messages);
-    batch_->Put(table(row.table), slice(row.key), slice(row.value));
+    put_row(row.table, row.key, row.value);
   }
   unflushed_bytes_ += batch_->GetDataSize() + batch_->Count() * kEntryBytes;
   rocksdb::WriteOptions writing;
@@ -88,11 +101,36 @@ void RocksStore::write_tables(const TableChanges& changes) {
   ensure_written(db_->Write(writing, batch_.get()));
   batch_->Clear();
   written_lsn_ = changes.at.lsn;
+  has_summaries_ = true;
   const bool much =
       unflushed_bytes_ >= options_.memtable_bytes ||
       wal_->appended_bytes() - wal_bytes_at_flush_ >= 2 * options_.wal_segment_bytes ||
       written_lsn_ - flushed_lsn_ >= kReplayRecords;
   if (much) flush_tables();
+}
+
+void RocksStore::put_row(Table of, ByteView key, ByteView value) {
+  batch_->Put(table(of), slice(key), slice(value));
+  if (of == Table::messages)
+    batch_->Put(summaries(), slice(key), slice(summarise_message_row(key, value)));
+}
+
+// Without current summaries, the existing rows stay without them, and new rows get them.
+void RocksStore::open_summaries(const TablesMeta& meta) {
+  std::string mark;
+  const bool is_found = db_->Get(rocksdb::ReadOptions(), summaries(), "", &mark).ok();
+  const auto from = static_cast<MessageId>(Reader(mark).u64());
+  has_summaries_ = is_found && mark == summaries_mark(from, meta.position);
+  summarised_from_ = has_summaries_ ? from : meta.next_message_id;
+}
+
+void RocksStore::mark_summaries(const Position& at) {
+  if (!has_summaries_) batch_->DeleteRange(summaries(), "", kEnd);
+  batch_->Put(summaries(), "", slice(summaries_mark(summarised_from_, at)));
+}
+
+std::optional<std::string> RocksStore::summarised_from() const {
+  return has_summaries_ ? std::optional(message_key(summarised_from_)) : std::nullopt;
 }
 
 // Copies the tables first, so that the copy of the log reaches at least to their position.

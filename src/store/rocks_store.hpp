@@ -5,6 +5,9 @@
 // Before a row is written, the log is synced up to that row's position, and all tables are flushed
 // in one atomic step. A crash therefore takes the tables back to an earlier position, and recovery
 // replays the log from there: at most two segments or kReplayRecords, plus one round of changes.
+//
+// The default column family has the summaries of the message rows. Version 1.0.0 ignores it, and so
+// leaves it stale after a downgrade. Its first row therefore names the position that it is for.
 // Owned by the node. store.hpp has the threading rules. Any thread may call the methods added here.
 #pragma once
 
@@ -82,6 +85,9 @@ class RocksStore final : public Store {
   [[nodiscard]] Lsn tables_flushed_lsn() const override { return flushed_lsn_; }
   Result<void> read_table(
       Table table, const std::function<bool(ByteView key, ByteView value)>& visit) const override;
+  [[nodiscard]] std::optional<std::string> summarised_from() const override;
+  Result<void> read_summaries(
+      ByteView from, const std::function<void(ByteView key, ByteView value)>& visit) const override;
   [[nodiscard]] std::uint64_t estimated_rows(Table table) const override;
   [[nodiscard]] Result<TableRow> find(Table table, ByteView key) const override;
   [[nodiscard]] std::unique_ptr<TableSnapshot> snapshot() const override;
@@ -111,7 +117,11 @@ class RocksStore final : public Store {
 
   Result<void> open_wal();
   [[nodiscard]] Family table(Table table) const;
+  [[nodiscard]] Family summaries() const { return families_.front(); }
   [[nodiscard]] TableInfo table_info(Table of) const;
+  void put_row(Table of, ByteView key, ByteView value);
+  void open_summaries(const TablesMeta& meta);
+  void mark_summaries(const Position& at);
 
   // rocks_store_damage.cpp
   std::shared_ptr<rocksdb::EventListener> compaction_listener();
@@ -138,7 +148,9 @@ class RocksStore final : public Store {
   Lsn written_lsn_ = 0;                         // The position of the tables in memory.
   bool compactions_paused_ = false;
 
-  std::atomic<Lsn> flushed_lsn_{0};  // The position of the tables on disk.
+  MessageId summarised_from_{UINT64_MAX};   // Constant after open().
+  std::atomic<bool> has_summaries_{false};  // False while they are absent or stale.
+  std::atomic<Lsn> flushed_lsn_{0};         // The position of the tables on disk.
 };
 
 }  // namespace tandemq

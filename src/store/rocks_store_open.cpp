@@ -127,9 +127,13 @@ Result<void> RocksStore::open_wal() {
   if (!log) return tl::unexpected(log.error());
   wal_ = std::move(*log);
   // If the row cannot be read, the whole log is kept, and recovery reports the error.
-  const TableRow at = find(Table::meta, "state").value_or(TableRow());
-  if (const auto found = read_tables_meta(at.key, at.value))
+  const Result<TableRow> row = find(Table::meta, "state");
+  const TableRow at = row.value_or(TableRow());
+  if (row && at.key.empty()) summarised_from_ = MessageId::none;  // A new store.
+  if (const auto found = read_tables_meta(at.key, at.value)) {
     flushed_lsn_ = written_lsn_ = found->position.lsn;
+    open_summaries(*found);
+  }
   return {};
 }
 

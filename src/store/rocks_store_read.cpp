@@ -183,6 +183,17 @@ Result<void> RocksStore::read_table(
   }
 }
 
+Result<void> RocksStore::read_summaries(
+    ByteView from, const std::function<void(ByteView key, ByteView value)>& visit) const {
+  rocksdb::ReadOptions reading;
+  reading.fill_cache = false;
+  const Rows rows(db_->NewIterator(reading, summaries()));
+  for (rows->Seek(slice(from)); rows->Valid(); rows->Next())
+    visit(view(rows->key()), view(rows->value()));
+  if (rows->status().ok()) return {};
+  return table_failure(damage_, unreadable("summaries", from, rows->status()));
+}
+
 std::uint64_t RocksStore::estimated_rows(Table table) const {
   return table_info(table).rows;
 }

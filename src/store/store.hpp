@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -77,6 +78,15 @@ class Store {
   // Calls `visit` with each row, in the order of the keys, until it returns false.
   virtual Result<void> read_table(
       Table table, const std::function<bool(ByteView key, ByteView value)>& visit) const = 0;
+  // Returns the key from which each row of Table::messages has a summary
+  // (session/summary_rows.hpp), or nothing if the store has none.
+  [[nodiscard]] virtual std::optional<std::string> summarised_from() const { return std::nullopt; }
+  // Calls `visit` with each summary from the key `from` on. Those before summarised_from() are
+  // stale.
+  virtual Result<void> read_summaries(
+      ByteView /*from*/, const std::function<void(ByteView key, ByteView value)>& /*visit*/) const {
+    return {};
+  }
   // Returns an estimate of the number of rows in the table, without reading them.
   [[nodiscard]] virtual std::uint64_t estimated_rows(Table table) const = 0;
   // Returns the last row whose key is at most `key`, or an empty row if there is none. An error
