@@ -8,6 +8,7 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 namespace tandemq {
@@ -21,6 +22,7 @@ constexpr std::uint64_t kRowBytesMax = 65'536;
 constexpr std::uint64_t kRewrittenBytes = 2'000'000;
 constexpr std::size_t kPageRows = 128;      // The sessions or blocks in a page of a collection.
 constexpr std::size_t kDeliveryBytes = 16;  // The usual size of a delivery in its row.
+constexpr std::size_t kSortedSessions = 256 * kPageRows;  // Sorting them takes about 2 ms.
 
 TableRow sealed(Table table, std::string key, ByteView fields) {
   std::string value = seal_row(table, key, fields);
@@ -65,15 +67,16 @@ tl::unexpected<Error> inconsistent_fields() {
 
 bool State::collect_page(TableChanges& changes) {
   if (marks_.collected == 0) {
-    std::ranges::sort(marks_.sessions);  // RocksDB inserts rising keys faster.
     std::ranges::sort(marks_.blocks);
     marks_.blocks.erase(std::unique(marks_.blocks.begin(), marks_.blocks.end()),
                         marks_.blocks.end());
-    changes.puts.reserve(marks_.sessions.size() + marks_.blocks.size());
   }
   const std::size_t sessions = marks_.sessions.size();
   const std::size_t total = sessions + marks_.blocks.size();
   std::size_t& next = marks_.collected;
+  if (next < sessions && next % kSortedSessions == 0)  // RocksDB inserts rising keys faster.
+    std::ranges::sort(
+        std::span(marks_.sessions).subspan(next, std::min(kSortedSessions, sessions - next)));
   for (const std::size_t end = std::min(next + kPageRows, total); next < end; ++next) {
     if (next < sessions) {
       collect_session(marks_.sessions[next], changes);

@@ -31,6 +31,7 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -79,12 +80,13 @@ struct KeptMessages {
   std::vector<MessageId> messages;
 };
 
-// The changes of one collection. They are written atomically, in the order of these fields.
+// The changes of one collection. They are written atomically, in the order of these fields. The
+// rows are in deques, because a vector that grows would move millions of them in one step.
 struct TableChanges {
-  Position at;                    // The position of the tables afterwards; also in `puts`.
-  std::vector<TableKey> deletes;  // The rows to delete, which need not exist.
+  Position at;                   // The position of the tables afterwards; also in `puts`.
+  std::deque<TableKey> deletes;  // The rows to delete, which need not exist.
   std::vector<KeptMessages> kept;
-  std::vector<TableRow> puts;
+  std::deque<TableRow> puts;
   std::vector<std::vector<MessageRef>> messages;  // One row each; the writing thread encodes them.
 };
 
