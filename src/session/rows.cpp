@@ -4,6 +4,7 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 namespace tandemq {
@@ -11,6 +12,10 @@ namespace {
 
 // The Message itself, its reference count, and what malloc rounds up, measured with jemalloc.
 constexpr std::uint64_t kAroundBody = 256;
+
+std::size_t varint_size(std::uint64_t value) {
+  return static_cast<std::size_t>(64 - std::countl_zero(value | 1U) + 6) / 7;
+}
 
 // Reads one delivery, and fails the reader if its fields are inconsistent.
 void read_delivery(std::uint64_t sequence, Reader& fields, RowDelivery& row) {
@@ -117,19 +122,22 @@ std::unique_ptr<Session> read_session_fields(ByteView key, Reader& fields) {
   return session;
 }
 
-void write_delivery(Writer& block, const Delivery& delivery) {
-  std::string fields;  // Usually short enough to need no allocation.
-  Writer writer(fields);
-  writer.varint(number(delivery.message_id()));
-  writer.varint(delivery.share);
-  writer.varint(delivery.packet_id);
-  writer.u8(static_cast<std::uint8_t>(delivery.qos));
-  writer.u8(static_cast<std::uint8_t>(delivery.phase));
-  writer.u8(delivery.retain ? 1 : 0);
+void write_delivery(StagedWriter& block, const Delivery& delivery) {
+  constexpr std::size_t kSingleBytes = 3;  // The QoS, the phase and the retain flag.
+  std::size_t size = varint_size(number(delivery.message_id())) + varint_size(delivery.share) +
+                     varint_size(delivery.packet_id) + kSingleBytes;
   if (delivery.subscription_ids)
-    for (const std::uint32_t id : *delivery.subscription_ids) writer.varint(id);
+    for (const std::uint32_t id : *delivery.subscription_ids) size += varint_size(id);
   block.varint(delivery.sequence);
-  block.varint_bytes(fields);
+  block.varint(size);
+  block.varint(number(delivery.message_id()));
+  block.varint(delivery.share);
+  block.varint(delivery.packet_id);
+  block.u8(static_cast<std::uint8_t>(delivery.qos));
+  block.u8(static_cast<std::uint8_t>(delivery.phase));
+  block.u8(delivery.retain ? 1 : 0);
+  if (delivery.subscription_ids)
+    for (const std::uint32_t id : *delivery.subscription_ids) block.varint(id);
 }
 
 Result<QueueRow> read_queue_row(ByteView key, ByteView value) {

@@ -48,7 +48,7 @@ struct QueueRow {
   SessionId session{};
   std::vector<RowDelivery> deliveries;
 };
-void write_delivery(Writer& block, const Delivery& delivery);
+void write_delivery(StagedWriter& block, const Delivery& delivery);
 Result<QueueRow> read_queue_row(ByteView key, ByteView value);
 
 }  // namespace tandemq

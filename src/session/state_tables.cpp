@@ -167,7 +167,8 @@ void State::collect_block(const QueueBlock& block, TableChanges& changes) {
   std::string fields;
   const Session* owner = session(block.session);  // The id may have been reused.
   if (owner != nullptr && owner->persistent) {
-    Writer writer(fields);
+    Writer target(fields);
+    StagedWriter writer(target);
     Outgoing& outgoing = existing(block.session).outgoing;
     const std::size_t first = outgoing.first_from(first_sequence(block.block));
     const std::size_t end = outgoing.first_from(first_sequence(block.block + 1));

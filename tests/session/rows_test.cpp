@@ -1,5 +1,6 @@
 #include "session/rows.hpp"
 
+#include "journal/wire_fields.hpp"
 #include <initializer_list>
 #include <optional>
 #include <string>
@@ -118,7 +119,8 @@ TEST_CASE("deliveries come back from the row of their block, in each phase") {
     delivery.retain = queued;
     if (!released)
       delivery.subscription_ids = std::make_unique<const SubscriptionIds>(SubscriptionIds{1, 300});
-    write_delivery(writer, delivery.view());
+    StagedWriter staged(writer);
+    write_delivery(staged, delivery.view());
   }
   const std::string key = queue_key(SessionId{7}, block);
   const auto row = read_queue_row(key, seal_row(Table::queue, key, fields));
