@@ -172,7 +172,7 @@ Result<bool> PeerTls::handshake() {
 
 Result<std::size_t> PeerTls::read(std::span<char> to) {
   if (input_.empty() && SSL_has_pending(connection_.get()) == 0) return 0;
-  if (ERR_peek_error() != 0) ERR_clear_error();
+  clear_tls_errors();
   std::size_t size = 0;
   const int result = SSL_read_ex(connection_.get(), to.data(), to.size(), &size);
   if (result == 1) return size;

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 
 namespace tandemq {
@@ -48,6 +49,10 @@ int feed_bio(BIO* bio, std::string_view& input, char* to, int size) {
   const std::size_t copied = input.copy(to, static_cast<std::size_t>(size));
   input.remove_prefix(copied);
   return static_cast<int>(copied);
+}
+
+void clear_tls_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
 }
 
 }  // namespace tandemq

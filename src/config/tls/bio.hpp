@@ -36,4 +36,8 @@ class BioMethod {
 // number. Returns -1 and asks OpenSSL to retry if `input` is empty.
 int feed_bio(BIO* bio, std::string_view& input, char* to, int size);
 
+// Empties the thread's error queue, as SSL_get_error() requires before each call of OpenSSL. For
+// an empty queue this is much cheaper than ERR_clear_error().
+void clear_tls_errors();
+
 }  // namespace tandemq

@@ -227,11 +227,12 @@ ClientSocket::ReadResult TlsStream::read(std::span<char> buffer) {
     return result;
   }
   for (;;) {
-    ERR_clear_error();
+    clear_tls_errors();
     const std::span<char> room = buffer.subspan(result.size);
     const int size = SSL_read(ssl_.get(), room.data(), static_cast<int>(room.size()));
     if (size > 0) {
       result.size += static_cast<std::size_t>(size);
+      if (input_.empty() && SSL_has_pending(ssl_.get()) == 0) return result;
       continue;
     }
     const int error = SSL_get_error(ssl_.get(), size);
@@ -254,7 +255,7 @@ ClientSocket::SendResult TlsStream::send(Outbox& outbox, WebSocketOutput* frames
   if (stage_ != Stage::open) return ClientSocket::SendResult::failed;
   while (!(frames == nullptr ? outbox.empty() : frames->empty(outbox))) {
     const std::span<const char> payload = next_payload(outbox, frames, pool, buffers_.output);
-    ERR_clear_error();
+    clear_tls_errors();
     const int size = SSL_write(ssl_.get(), payload.data(), static_cast<int>(payload.size()));
     if (size <= 0) {
       if (SSL_get_error(ssl_.get(), size) == SSL_ERROR_WANT_WRITE)
