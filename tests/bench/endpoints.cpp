@@ -73,7 +73,7 @@ Subscriber::Subscriber(Client connected, const Settings& settings, std::uint32_t
 
 Result<Stamp> Subscriber::accept(const FrameView& frame) {
   if (frame.type == PacketType::kPublish) {
-    const std::optional<Delivery> delivery = decode_delivery(frame, version_);
+    const std::optional<StampedPublish> delivery = decode_delivery(frame, version_);
     if (!delivery || delivery->stamp.publisher - first_publisher_ >= next_sequences_.size()) {
       return failure("A subscriber received a message that no publisher sent it.");
     }

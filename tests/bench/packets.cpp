@@ -122,9 +122,9 @@ std::optional<FrameView> cut_frame(ByteView& input) {
                    static_cast<std::uint8_t>(first_byte & 0x0F), body};
 }
 
-std::optional<Delivery> decode_delivery(const FrameView& frame, std::uint32_t version) {
+std::optional<StampedPublish> decode_delivery(const FrameView& frame, std::uint32_t version) {
   Reader reader(frame.body);
-  Delivery delivery;
+  StampedPublish delivery;
   reader.u16_bytes();  // The topic says nothing that the stamp does not say.
   if ((frame.flags & 0x06) != 0) {
     delivery.packet_id = reader.u16();

@@ -37,7 +37,7 @@ struct Stamp {
   std::int64_t sent_ns = 0;
 };
 
-struct Delivery {
+struct StampedPublish {
   std::uint16_t packet_id = 0;  // 0 with QoS 0.
   Stamp stamp;
 };
@@ -72,7 +72,7 @@ class PublishTemplate {
 // Cuts the first whole frame off `input`; nothing when there is none yet.
 std::optional<FrameView> cut_frame(ByteView& input);
 
-std::optional<Delivery> decode_delivery(const FrameView& frame, std::uint32_t version);
+std::optional<StampedPublish> decode_delivery(const FrameView& frame, std::uint32_t version);
 std::optional<Acknowledgement> decode_acknowledgement(const FrameView& frame);
 
 }  // namespace tandemq
