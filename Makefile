@@ -74,7 +74,7 @@ define HELP
     make test              before you push: the unit and end-to-end tests that fit in 5 minutes
     make test-all          all of them, with a browser and the large servers (TIER=rest: only
                            those that `make test` omits)
-    .ci/run                in CI: test, test-all, packages-test, analysis
+    .ci/run                in CI: test, test-all, instructions, packages-test, analysis
     make long              before a release, as root: all parts below in turn, for some hours
     make long PART=name    one part: sim, scaled, pair, failovers, budgets, bench, bridges, kafka,
                            sparkplug, machines, containers, kubernetes, arm64, newest, fuzz or soak
@@ -95,6 +95,8 @@ define HELP
     make fuzz-corpora      run each fuzzer once over its seeds in tests/fuzz/corpus
     make soak              as root: a plant with a fault each minute, for MINUTES=60
     make bench             compare this broker with Mosquitto under load (ARGS=--help)
+    make instructions      compare the instructions for each message with the recorded figures
+                           (needs ci-deps; ARGS=--record writes new figures)
 
   Style and generated files
     make format            format the sources with clang-format

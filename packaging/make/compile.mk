@@ -92,7 +92,8 @@ $(B)/unity/%.o: $(B)/unity/%.cpp $(B)/compile.flags
 	  $(if $(filter $@,$(SINK_OBJECTS)),$(SINK_CPPFLAGS)))
 
 -include $(patsubst %.o,%.d,$(LIB_OBJECTS) $(SINK_OBJECTS) $(TEST_OBJECTS) $(filter %.o,$(STATIC)) \
-           $(call objects_of,$(MAIN_SOURCES) $(BENCH_SOURCES) $(SHARED_SOURCES) $(FUZZ_SOURCES)))
+           $(call objects_of,$(MAIN_SOURCES) $(sort $(BENCH_SOURCES) $(COUNTED_SOURCES)) \
+             $(SHARED_SOURCES) $(FUZZ_SOURCES)))
 
 # The compilation database for editors and clangd, with one entry for each source.
 COMMAND_ENTRY = {"directory": "$(CURDIR)", "file": "&", \

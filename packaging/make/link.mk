@@ -58,6 +58,11 @@ $(P)/tandemq_bench: $(call objects_of,$(BENCH_SOURCES)) $(LIB) $(STATIC) $(P)/be
                  $(P)/link.flags
 	$(call say,LINK,$@)
 	$(link) $(ALLOCATOR) -o $@
+# This has the daemon's copies of inline functions. Without debug information, valgrind starts sooner.
+$(P)/tandemq_instructions: $(call objects_of,$(COUNTED_SOURCES)) $(call optimised_in,$(LIB_OBJECTS)) \
+                           $(LIB) $(STATIC) $(P)/link.flags
+	$(call say,LINK,$@)
+	$(link) $(ALLOCATOR) -Wl,--strip-debug -o $@
 # kafka_fuzz calls only pure code, but that shares a compile unit with the calls of librdkafka.
 ifneq ($(filter asan fuzz,$(FLAVOUR)),)
 $(FUZZERS:%=$(B)/%): $(B)/%: $(B)/obj/tests/fuzz/%.o $(B)/libshared.a $(SINK_LIB) $(LIB)

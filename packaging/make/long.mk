@@ -44,7 +44,6 @@ long-pair:
 long-failovers:
 	$(STEP) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
 long-budgets:
-	$(STEP) packaging/install_deps <(echo valgrind)
 	$(call each_step,$(BENCH_SCRIPT),balancer bookkeeping broadcasts config_change console_strangers \
 	  new_user retained_pictures scrub slow_devices slow_line sparkplug stalled_disk start stop \
 	  upgrades work_queue)

@@ -15,7 +15,8 @@ ifeq ($(FLAVOUR),tsan)
   UNIT_SOURCES := $(filter-out %_test.cpp tests/sim/%,$(UNIT_SOURCES)) \
                   $(or $(shell tests/with_threads),$(error tests/with_threads lists no test))
 endif
-BENCH_SOURCES := $(call sources_in,tests/bench)
+BENCH_SOURCES := $(filter-out %/instructions.cpp,$(call sources_in,tests/bench))
+COUNTED_SOURCES := tests/bench/instructions.cpp tests/bench/packets.cpp
 FUZZ_SOURCES := $(call sources_in,tests/fuzz)
 FUZZERS := $(patsubst tests/fuzz/%.cpp,%,$(filter %_fuzz.cpp,$(FUZZ_SOURCES)))
 # The test support code that the fuzzers include.

@@ -1,7 +1,7 @@
 # Runs the tests. CONTRIBUTING.md says when to use which.
 
 .PHONY: test test-all test-programs check unit-tests monitoring-test model asan tsan sim fuzz \
-        fuzzers fuzz-corpora e2e packages-test helm-test soak bench
+        fuzzers fuzz-corpora e2e packages-test helm-test soak bench instructions
 
 # TIER selects the unit tests and the end-to-end tests: `short` is those of `make test`, `rest` is
 # all others, and `all` is both. The steps run one after another, each on all processors.
@@ -130,3 +130,9 @@ soak: $(TOOLS) $(TOOLS)-ci
 # Runs the benchmarks; see ARGS=--help. ARGS='--all --write' writes docs/reference/benchmarks.md.
 bench: all $(BENCH) $(TOOLS)-all
 	$(Q)$(WITH_TOOLS) tests/bench/run $(ARGS)
+
+# Compares the instructions for each message with tests/bench/instructions.json. Edited sources stay
+# in their units here, because compiling them separately would change the inlining.
+instructions:
+	@$(MAKE) EDITED= $(P)/tandemq_instructions
+	$(Q)/usr/bin/python3 tests/bench/instructions.py $(P)/tandemq_instructions $(ARGS)
