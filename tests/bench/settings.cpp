@@ -50,6 +50,7 @@ const std::array kOptions = {
     Option{"--password", &Settings::password, 0, 0, "password of that user"},
     Option{"--pid", &Settings::pid, 0, 4194304, "broker process to measure (all its threads)"},
     Option{"--standby-pid", &Settings::standby_pid, 0, 4194304, "add the CPU time of this process"},
+    Option{"--third-pid", &Settings::third_pid, 0, 4194304, "also add that of this process"},
     Option{"--connections", &Settings::connections, 1, 1000000, "N of the scenario"},
     Option{"--subscribers", &Settings::subscribers, 1, 1000, "of 'fan-in' and 'plant': 1"},
     Option{"--retained", &Settings::retained, 0, 65536,

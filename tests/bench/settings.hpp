@@ -19,6 +19,7 @@ struct Settings {
   std::string password;
   std::uint32_t pid = 0;          // The broker's process; 0: its CPU and memory are not measured.
   std::uint32_t standby_pid = 0;  // A second process, whose CPU time is added to the broker's.
+  std::uint32_t third_pid = 0;    // A third process, whose CPU time is also added.
   std::uint32_t connections = 100;
   std::uint32_t subscribers = 1;  // The number of subscribers in 'fan-in' and 'plant'.
   std::uint32_t retained = 0;     // The topics of each publisher; 0: one, which is not retained.

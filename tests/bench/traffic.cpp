@@ -363,16 +363,15 @@ Result<void> Traffic::publish_due(std::int64_t now_ns) {
 }
 
 Result<Snapshot> Traffic::snapshot(std::int64_t now_ns) const {
-  const Result<CpuTime> broker = cpu_time_of(settings_.pid);
-  if (!broker) {
-    return tl::unexpected(broker.error());
+  CpuTime nodes;
+  for (const std::uint32_t pid : {settings_.pid, settings_.standby_pid, settings_.third_pid}) {
+    const Result<CpuTime> node = cpu_time_of(pid);
+    if (!node) return tl::unexpected(node.error());
+    nodes = {nodes.user_s + node->user_s, nodes.system_s + node->system_s};
   }
-  const Result<CpuTime> standby = cpu_time_of(settings_.standby_pid);
-  if (!standby) return tl::unexpected(standby.error());
   const Result<DiskUse> disk = disk_use(settings_);
   if (!disk) return tl::unexpected(disk.error());
-  const CpuTime both{broker->user_s + standby->user_s, broker->system_s + standby->system_s};
-  return Snapshot{now_ns, sent_count_, delivered_count_, both, cpu_time_of_load(), *disk};
+  return Snapshot{now_ns, sent_count_, delivered_count_, nodes, cpu_time_of_load(), *disk};
 }
 
 bool Traffic::has_room(const Publisher& publisher) const {
