@@ -9,6 +9,7 @@ std::uint64_t table_secret = 0;
 
 }  // namespace
 
+// The faster "dispatch" variant slows down other code (findings/xxhash_dispatch_slows.sh).
 std::uint64_t checksum(ByteView bytes, std::uint64_t seed) {
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
 }
