@@ -89,6 +89,9 @@ def test_a_pair_behind_a_balancer_serves_through_both_nodes_and_survives_one(mac
     assert "Unchanged" in b.run("tandemqctl", "witness", "add", etcd.url)
     assert "https://" in a.run("tandemqctl", "console")
     assert "both nodes, because" not in " ".join(a.run("tandemqctl", "status").split())
+    # The standby reads the witness once a second, so it may not have seen the first record yet.
+    wait_until(lambda: "has no record" not in b.call("tandemqctl", "doctor").stdout,
+               "the standby to read the record")
     for one in (a, b):
         one.run("tandemqctl", "doctor")
         one.run("test", "!", "-e", f"{SETTINGS}/keepalived.conf")
