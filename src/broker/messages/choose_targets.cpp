@@ -21,21 +21,20 @@ bool wants_one_copy(const Target& target, const SubscriptionOptions& options) {
 
 }  // namespace
 
-void choose_targets(Step& step, const Publication& publication) {
-  BrokerContext& context = step.context;
+void choose_subscriber(Step& step, const Publication& publication,
+                       const Subscription& subscription) {
   const Message& message = *publication.message;
+  const bool own = subscription.session == publication.publisher;
+  if (own && subscription.options.no_local) return;
+  step.context.routing.targets.add(subscription, static_cast<std::uint8_t>(message.qos));
+  if (!own) return;
+  if (Connection* connection = step.context.clients.connections.of(subscription.session))
+    note_echo(step, *connection, message);
+}
+
+void choose_group_members(Step& step, const Message& message) {
+  BrokerContext& context = step.context;
   const auto qos = static_cast<std::uint8_t>(message.qos);
-  context.routing.targets.clear();
-  context.routing.targets.list().reserve(context.routing.matches.direct.size());
-  context.routing.qos_raised = false;
-  for (const Subscription& subscription : context.routing.matches.direct) {
-    const bool own = subscription.session == publication.publisher;
-    if (own && subscription.options.no_local) continue;
-    context.routing.targets.add(subscription, qos);
-    if (!own) continue;
-    if (Connection* connection = context.clients.connections.of(subscription.session))
-      note_echo(step, *connection, message);
-  }
   for (const Matches::Group& group : context.routing.matches.groups) {
     const SharedChoice choice =
         choose_member(step, group.key, *group.members, {&message, message.size(), message.qos});
@@ -47,8 +46,6 @@ void choose_targets(Step& step, const Publication& publication) {
 }
 
 void use_route_targets(Step& step, const FastRoute& route) {
-  step.context.routing.targets.clear();
-  step.context.routing.qos_raised = false;
   for (const FastRoute::Receiver& receiver : route.receivers) {
     Target& target = step.context.routing.targets.list().emplace_back();
     target.session_id = receiver.session;

@@ -114,11 +114,19 @@ class MessageRouter {
         publication_(publication),
         taken_(*publication.message),
         targets_(step.context.routing.targets.list()),
-        is_broadcast_(is_broadcast) {}
+        is_broadcast_(is_broadcast) {
+    context_.routing.targets.clear();
+    context_.routing.qos_raised = false;
+  }
 
-  // Returns Routed::broadcast if it has stopped early. The targets must have been chosen.
+  // Returns Routed::broadcast if it has stopped early. Routing::matches must be those of the
+  // message, unless the publication has a route.
   Routed run() {
     switch (stage_) {
+      case Stage::choose:
+        if (!choose_targets()) break;
+        stage_ = Stage::admit;
+        [[fallthrough]];
       case Stage::admit:
         if (publication_.route == nullptr && !visit(targets_, &MessageRouter::admit)) break;
         split();
@@ -151,7 +159,7 @@ class MessageRouter {
   }
 
  private:
-  enum class Stage : std::uint8_t { admit, measure, make_room, drop, assign };
+  enum class Stage : std::uint8_t { choose, admit, measure, make_room, drop, assign };
 
   // A receiver that must not get the message. Its drop is recorded once the message is accepted,
   // because one that waits for room is routed again.
@@ -162,9 +170,8 @@ class MessageRouter {
   };
 
   // Returns false if the time slice has ended before the last item.
-  template <class Item>
-  [[gnu::always_inline]] bool visit(std::vector<Item>& items,
-                                    void (MessageRouter::*action)(Item&)) {
+  template <class Item, class Method>
+  [[gnu::always_inline]] bool visit(std::vector<Item>& items, Method action) {
     while (next_ < items.size()) {
       (this->*action)(items[next_++]);
       if (is_broadcast_ && context_.ongoing.slice_is_over()) return false;
@@ -172,6 +179,20 @@ class MessageRouter {
     next_ = 0;
     return true;
   }
+
+  // Returns false if the time slice has ended first.
+  bool choose_targets() {
+    if (publication_.route != nullptr) {
+      use_route_targets(step_, *publication_.route);
+      return true;
+    }
+    Matches& matches = context_.routing.matches;
+    targets_.reserve(matches.direct.size() + matches.groups.size());
+    if (!visit(matches.direct, &MessageRouter::choose)) return false;
+    choose_group_members(step_, taken_);
+    return true;
+  }
+  void choose(const Subscription& match) { choose_subscriber(step_, publication_, match); }
 
   void exclude(Target& target, DropReason reason, bool audited = false) {
     excluded_.push_back({std::exchange(target.session, nullptr), reason, audited});
@@ -296,7 +317,7 @@ class MessageRouter {
   std::size_t next_ = 0;  // The item at which the stage resumes.
   std::size_t removals_ = kRemovedMax;
   std::size_t denials_ = 0;
-  Stage stage_ = Stage::admit;
+  Stage stage_ = Stage::choose;
   const bool is_broadcast_;
   bool matched_ = false;
   bool retains_ = false;
@@ -314,19 +335,15 @@ struct Broadcast {
 Routed route(Step& step, Publication& publication) {
   OngoingWork& ongoing = step.context.ongoing;
   if (const FastRoute* const known = publication.route;
-      known != nullptr && known->receivers.size() <= ongoing.broadcast_subscriptions) {
-    use_route_targets(step, *known);
+      known != nullptr && known->receivers.size() <= ongoing.broadcast_subscriptions)
     return MessageRouter(step, publication, false).run();
-  }
   publication.route = nullptr;
   Matches& matches = step.context.routing.matches;
   if (ongoing.broadcasts.empty()) {  // No message overtakes a broadcast.
     step.state.subscriptions().match(publication.message->topic, matches);
     if (matches.direct.size() <= ongoing.broadcast_subscriptions || !ongoing.slice_is_over ||
-        publication.at_once) {
-      choose_targets(step, publication);
+        publication.at_once)
       return MessageRouter(step, publication, false).run();
-    }
   }
   ongoing.broadcasts.push_back(
       std::make_shared<Broadcast>(Broadcast{step, std::move(publication)}));
@@ -352,7 +369,6 @@ bool continue_broadcast(BrokerContext& context) {
     }
     // The rest of the step may have changed the subscriptions.
     step.state.subscriptions().match(publication.message->topic, context.routing.matches);
-    choose_targets(step, publication);
     broadcast->router.emplace(step, publication, true);
   }
   const Routed routed = broadcast->router->run();
