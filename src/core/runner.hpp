@@ -68,6 +68,11 @@ class Runner {
   [[nodiscard]] bool leads() const { return role_.has_value(); }
   [[nodiscard]] Feed& feed() { return role_->feed; }  // Only while this node leads.
 
+  // Returns the broker's data, or null unless this node leads. A broadcast may be half done.
+  [[nodiscard]] const BrokerContext* broker_context() const {
+    return role_ && !retired_ ? &role_->primary.broker().context() : nullptr;
+  }
+
   // Registers a sink, and returns the number that its connection ids must carry.
   std::uint8_t add_sink(Sink sink);
   // Processes the events at once, or queues them if the core is busy. Empties `events`.

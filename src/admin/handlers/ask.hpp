@@ -101,6 +101,18 @@ auto ask(Runner& runner, Question question) {
   return reply.wait(runner.io());
 }
 
+// Runs `question(context, now)` as ask() does, but also between the pages of a broadcast or of a
+// round of the tables, which may take seconds. The question may see a broadcast that is half done.
+template <class Question>
+auto ask_between_pages(const AdminContext& admin, Question question) {
+  using Value = std::invoke_result_t<Question, const BrokerContext&, Instant>;
+  return ask_core(admin.io, [&admin, question = std::move(question)]() -> Result<Value> {
+    const BrokerContext* const context = admin.runner.broker_context();
+    if (context == nullptr) return failure(kNotPrimary);
+    return question(*context, admin.clock.now());
+  });
+}
+
 // Runs `list(context, cursor)` on the core thread, waits, and returns the page of items. Advances
 // `cursor` only on success. Fails if this node is not the primary, or the core does not respond.
 template <class Cursor, class List>
@@ -145,10 +157,10 @@ void post_to_notes(const AdminParts& admin, Use use) {
 // waits, and returns its value as a Result. Fails if the core does not respond.
 template <class Question>
 auto ask_notes(const AdminContext& admin, Question question) {
-  const ReplyTo<Question, ClientNotes&, Instant> reply;
-  post_to_notes(
-      admin, [reply, question](ClientNotes& notes, Instant now) { reply(question(notes, now)); });
-  return reply.wait(admin.io);
+  return ask_core(admin.io, [&admin, question = std::move(question)] {
+    const BrokerContext* const context = admin.runner.broker_context();
+    return question(context ? context->telemetry.notes : admin.data.notes, admin.clock.now());
+  });
 }
 
 }  // namespace tandemq

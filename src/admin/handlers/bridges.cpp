@@ -422,14 +422,14 @@ Result<std::vector<BridgeReport>> bridge_reports(const AdminContext& admin) {
   std::vector<BridgeReport> reports;
   for (BridgeStatus& status : *statuses) reports.push_back({std::move(status)});
   if (reports.empty()) return reports;
-  return ask(admin.runner, [reports](Primary& primary, Instant) {
+  return ask_between_pages(admin, [reports](const BrokerContext& context, Instant) {
     std::vector<BridgeReport> all = reports;
     for (BridgeReport& one : all) {
-      const State& state = primary.broker().state();
+      const State& state = context.state;
       const std::string client_id = client_id_of(one.status.name);
       one.refused_kept = count_refused(state, client_id);
       const Session* const session = state.find_session(client_id);
-      const auto& repeated = primary.broker().context().sites.repeated;
+      const auto& repeated = context.sites.repeated;
       if (const auto found = repeated.find(client_id); found != repeated.end())
         one.duplicates = found->second;
       if (session == nullptr) continue;

@@ -40,9 +40,7 @@ Result<Json> show_status(const AdminContext& admin, const Json&) {
   Json status{{"version", kVersion}};
   status.update(*replication);
   if (status["role"] == "primary") {
-    const auto seen = ask(admin.runner, [](Primary& primary, Instant now) {
-      return inspect_status(primary.broker().context(), now);
-    });
+    const auto seen = ask_between_pages(admin, &inspect_status);
     if (!seen) return tl::unexpected(seen.error());
     status.update(to_json(*seen));
   }
