@@ -21,7 +21,7 @@ from support.daemon import Daemon  # noqa: E402
 
 WINDOW = 10
 JOB_S = {"fast": 0.001, "slow": 1}
-BUDGET_S, LIMIT_S = 20, 25
+BUDGET_S = 20
 
 
 def work(worker, job_s, done, is_over):
@@ -35,8 +35,8 @@ def work(worker, job_s, done, is_over):
             done.append(time.monotonic())
 
 
-def measure(count):
-    """Returns the seconds until all jobs are done, or infinity if that takes over LIMIT_S."""
+def measure(count, limit_s):
+    """Returns the seconds until all jobs are done, or infinity if that takes over limit_s."""
     done = {name: [] for name in JOB_S}
 
     def left():
@@ -53,7 +53,7 @@ def measure(count):
         began = time.monotonic()
         with concurrent.futures.ThreadPoolExecutor(len(workers)) as pool:
             runs = [pool.submit(work, worker, JOB_S[name], done[name],
-                                lambda: left() == 0 or time.monotonic() > began + LIMIT_S)
+                                lambda: left() == 0 or time.monotonic() > began + limit_s)
                     for name, worker in workers.items()]
             publisher.send(b"".join(wire.publish("jobs", str(job), 1, 1 + job, version=wire.V311)
                                     for job in range(count)))
@@ -70,9 +70,10 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--jobs", type=int, default=2_000)
     parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--limit", type=int, default=25, help="the seconds that a round may take")
     options = parser.parse_args()
     profile.switch_off()
-    seconds = statistics.median(measure(options.jobs) for _ in range(options.rounds))
+    seconds = statistics.median(measure(options.jobs, options.limit) for _ in range(options.rounds))
     print(f"median: {seconds:.1f} s until all jobs are done (budget: {BUDGET_S} s)")
     return int(seconds > BUDGET_S)
 
