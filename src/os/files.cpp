@@ -12,6 +12,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -66,15 +67,19 @@ bool is_missing(const std::string& path) {
   return fs::status(path, error).type() == fs::file_type::not_found;
 }
 
-// Unlike stat(), this asks for no times, which would make the next write update the inode.
-bool is_displaced(const Descriptor& file, const std::string& path, std::uint64_t size) {
-  struct statx named = {};
+FileId file_id(const Descriptor& file) {
   struct statx held = {};
+  if (::statx(file.number(), "", AT_EMPTY_PATH, STATX_INO, &held) != 0) return {};
+  return {makedev(held.stx_dev_major, held.stx_dev_minor), held.stx_ino};
+}
+
+// Unlike stat(), this asks for no times, which would make the next write update the inode.
+bool is_displaced(const FileId& file, const std::string& path, std::uint64_t size) {
+  struct statx named = {};
   if (::statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_SIZE, &named) != 0)
     return errno == ENOENT || errno == ENOTDIR;
-  return ::statx(file.number(), "", AT_EMPTY_PATH, STATX_INO, &held) == 0 &&
-         (named.stx_ino != held.stx_ino || named.stx_dev_major != held.stx_dev_major ||
-          named.stx_dev_minor != held.stx_dev_minor || named.stx_size < size);
+  const FileId found{makedev(named.stx_dev_major, named.stx_dev_minor), named.stx_ino};
+  return (file.inode != 0 && found != file) || named.stx_size < size;
 }
 
 Result<std::string> read_file(const std::string& path, std::size_t size_max) {

@@ -25,9 +25,16 @@ tl::unexpected<Error> file_failure(const std::string& path, const char* action);
 
 // Returns whether the path is known not to exist. An error such as EACCES proves nothing.
 bool is_missing(const std::string& path);
+// The device and the inode of a file, which identify the file for as long as it is open.
+struct FileId {
+  std::uint64_t device = 0;
+  std::uint64_t inode = 0;  // 0 if the file is unknown.
+  bool operator==(const FileId&) const = default;
+};
+FileId file_id(const Descriptor& file);
 // Returns whether `path` is known to name no file, another file than `file`, or one with fewer than
 // `size` bytes.
-bool is_displaced(const Descriptor& file, const std::string& path, std::uint64_t size = 0);
+bool is_displaced(const FileId& file, const std::string& path, std::uint64_t size = 0);
 // Returns the content of the file. Fails if it is unreadable or has more than `size_max` bytes. For
 // a device or a pipe, kSmallFileMax applies too.
 Result<std::string> read_file(const std::string& path, std::size_t size_max = SIZE_MAX);

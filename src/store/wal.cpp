@@ -132,7 +132,7 @@ void Wal::append(std::span<const Record> records) {
   }
   appended_bytes_ += bytes;
   publish(next - 1);
-  ensure_done(write_end());
+  if (offset == kWalHeaderBytes) ensure_done(write_end());  // The new segment must not go missing.
 }
 
 // Preallocates zeros after `end`. Syncing a file that has grown must also write its size, which
@@ -188,8 +188,9 @@ bool Wal::write_end(Lsn limit) {
   const std::scoped_lock lock(end_mutex_);
   if (!end_file_) return true;
   const Lsn written = std::min(last_lsn(), limit);
-  const std::string bytes =
-      encode_wal_end({options_.boot, written, std::min(synced_lsn(), written), newest_salt_});
+  const WalEnd end{options_.boot, written, std::min(synced_lsn(), written), newest_salt_};
+  if (std::exchange(last_end_, end) == end) return true;
+  const std::string bytes = encode_wal_end(end);
   return ::pwrite(end_file_.number(), bytes.data(), bytes.size(), 0) == std::ssize(bytes);
 }
 
@@ -268,8 +269,9 @@ void Wal::begin_segment(Lsn first) {
 }
 
 void Wal::open_newest() {
-  const auto file =
-      std::make_shared<Descriptor>(ensure_open(path_of(segments_.back().first), O_WRONLY));
+  newest_path_ = path_of(segments_.back().first);
+  const auto file = std::make_shared<Descriptor>(ensure_open(newest_path_, O_WRONLY));
+  newest_id_ = file_id(*file);
   zeroed_end_ = 0;
   const std::scoped_lock lock(mutex_, end_mutex_);
   newest_ = file;
@@ -279,18 +281,18 @@ void Wal::open_newest() {
 void Wal::check_newest() const {
   if (!newest_) return;
   std::unique_lock lock(mutex_);
-  const std::string path = path_of(segments_.back().first);
   const std::uint64_t size = segments_.back().size;
   lock.unlock();
-  if (is_displaced(*newest_, path, size)) exit_on_lost_file(path);
+  if (is_displaced(newest_id_, newest_path_, size)) exit_on_lost_file(newest_path_);
 }
 
 void Wal::check_files() {
   const std::scoped_lock names(names_mutex_);
   check_newest();
-  if (end_file_ && is_displaced(end_file_, end_path())) exit_on_lost_file(end_path());
+  if (end_file_ && is_displaced(file_id(end_file_), end_path())) exit_on_lost_file(end_path());
   for (const SegmentFile& file : segments_)
     if (is_missing(path_of(file.first))) exit_on_lost_file(path_of(file.first));
+  ensure_done(write_end());
 }
 
 void Wal::open_end() {

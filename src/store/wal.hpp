@@ -16,6 +16,7 @@
 #include "base/result.hpp"
 #include "journal/record.hpp"
 #include "os/descriptor.hpp"
+#include "os/files.hpp"
 #include "store/wal_end.hpp"
 #include "store/wal_segment.hpp"
 #include "store/wal_sizes.hpp"
@@ -78,7 +79,7 @@ class Wal {
   // caller must keep a token from hold() meanwhile.
   Result<void> copy_to(const std::string& directory) const;
   // Ends the process if a file of the log has been deleted, or if one that is open has been
-  // replaced. append() checks the newest segment itself.
+  // replaced. append() checks the newest segment itself. Also brings log-end up to date.
   void check_files();
 
   [[nodiscard]] Lsn first_lsn() const { return first_lsn_.load(); }
@@ -152,9 +153,12 @@ class Wal {
   std::shared_ptr<const Descriptor> newest_;  // If null, append() starts a new segment.
 
   std::mutex names_mutex_;  // Keeps check_files() out while files come and go. Locked first.
+  std::string newest_path_;
+  FileId newest_id_;
 
-  std::mutex end_mutex_;  // Guards the next two, and orders the writes of log-end.
-  Descriptor end_file_;   // The file log-end.
+  std::mutex end_mutex_;            // Guards the next three, and orders the writes of log-end.
+  Descriptor end_file_;             // The file log-end.
+  std::optional<WalEnd> last_end_;  // Its content, once this object has written it.
   std::uint64_t newest_salt_ = kNoSalt;
 
   std::mutex sync_mutex_;  // Held during a sync; guards the next one.

@@ -3,10 +3,10 @@
 //
 //   u64 boot | u64 written | u64 synced | u64 salt | u64 checksum
 //
-// Wal overwrites the file after each append and each sync, but syncs the file itself only at a
-// clean stop and before a cut. Until the machine restarts, the page cache keeps it exact. After a
-// power loss it may be out of date, but it never claims too much. It lies within one sector, so a
-// write cannot tear it. Plain value and functions; any thread.
+// Wal overwrites the file after each sync, with each new segment and in check_files(). It syncs the
+// file itself only at a clean stop and before a cut. So the file may be out of date, but it never
+// claims too much. It lies within one sector, so a write cannot tear it. Plain value and functions;
+// any thread.
 #pragma once
 
 #include "base/wire.hpp"
@@ -26,6 +26,7 @@ struct WalEnd {
   Lsn written = 0;         // The last record that was written completely.
   Lsn synced = 0;          // The last record that was synced to disk.
   std::uint64_t salt = 0;  // The newest segment's salt, in case its header is damaged.
+  bool operator==(const WalEnd&) const = default;
 
   // Returns the last record that the log must have: the last one written if the machine has not
   // restarted since, and otherwise the last one synced.

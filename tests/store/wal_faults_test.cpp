@@ -119,6 +119,12 @@ class LogTrial {
       boot_ += below(2);
       return image();
     }
+    // log-end covers the records up to the last sync or the last check.
+    if (below(2) == 0) {
+      log_->check_files();
+    } else {
+      provable_ = log_->synced_lsn();
+    }
     Image files = image();
     kind == 1 ? interrupt_append(files) : lose_power(files);
     log_.reset();
