@@ -349,6 +349,17 @@ bool misses_peer(Role role, const Facts& facts, const Settings& settings, Instan
   return !facts.eligibility.follows || now - facts.contact_at >= most;
 }
 
+bool stays_calm(Role role, const Facts& facts, const Settings& settings, Instant until) {
+  if ((role != Role::paired && role != Role::insync) || settings.witness) return false;
+  // With a shorter timeout, the gap between two calm polls would be close to a pause.
+  if (settings.heartbeat_timeout < FailoverConfig().heartbeat_timeout) return false;
+  const bool misses_gateway =
+      facts.has_gateways && until - facts.gateway_at >= settings.heartbeat_timeout / kMissedDivisor;
+  return !misses_peer(role, facts, settings, until) && !misses_gateway &&
+         facts.carrier_gone_at.is_never() && facts.address_gone_at.is_never() &&
+         facts.disk == Disk::sound && facts.switchover == Switchover::Phase::none;
+}
+
 Milliseconds Machine::wake(Instant now) {
   const Milliseconds gap = now - std::exchange(woken_at_, now);
   if (gap >= settings_.heartbeat_timeout / kPauseDivisor) awake_since_ = now;

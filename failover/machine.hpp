@@ -152,6 +152,9 @@ bool needs_fence(Role role, const Facts& facts, const Settings& settings);
 // Returns whether the nodes have been out of contact for so long that this node must renew the
 // witness's record (a leader) or read it often (a standby). Always false while it leads alone.
 bool misses_peer(Role role, const Facts& facts, const Settings& settings, Instant now);
+// Returns whether the pair is healthy, and no timeout can be half over by `until`, even if nothing
+// more arrives. A witness has deadlines of its own, so a pair with a witness is never calm.
+bool stays_calm(Role role, const Facts& facts, const Settings& settings, Instant until);
 
 class Machine {
  public:

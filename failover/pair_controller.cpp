@@ -9,6 +9,7 @@ namespace tandemq::failover {
 namespace {
 
 constexpr Milliseconds kFenceRetryDelay = 500ms;
+constexpr Milliseconds kRoleSettleTime = 1s;  // The virtual IP may still be moving for so long.
 
 }  // namespace
 
@@ -66,6 +67,9 @@ void PairController::poll() {
     offer_when_drained();
     ask_for_lead();
     if (!proof_.under_way && may_prove(machine_.role(), facts(), settings(), view.now)) prove();
+    is_calm_ = stays_calm(machine_.role(), current, settings(), view.now + kCalmPollInterval) &&
+               view.now - machine_.changes().back().at >= kRoleSettleTime && !view.stops &&
+               view.blocker.empty();
   }
   ask_witness();
   polling_ = false;
@@ -84,11 +88,12 @@ void PairController::wake(const PairView& view) {
 }
 
 // Reports a near miss, unless this process was paused and so could not have received anything.
+// After a calm poll, only a late poll can make the silence seem that long.
 void PairController::watch_silence() {
   const Facts current = facts();
   const Milliseconds silence = current.contact_at - contact_at_;
   const bool awake = machine_.awake_since() <= contact_at_;
-  if (std::exchange(followed_, current.eligibility.follows) && followed_ && awake &&
+  if (std::exchange(followed_, current.eligibility.follows) && followed_ && awake && !is_calm_ &&
       silence >= settings().heartbeat_timeout / 2)
     actions_.emplace_back(NearMiss{silence});
   contact_at_ = current.contact_at;

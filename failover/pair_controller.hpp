@@ -123,6 +123,7 @@ class PairController {
     Lsn acknowledged = UINT64_MAX;  // The last_acknowledged() of the stored log.
   };
   static constexpr Milliseconds kPollInterval = 25ms;
+  static constexpr Milliseconds kCalmPollInterval = 100ms;
 
   PairController(Config config, NodeFile& file, std::function<PairView()> get_view);
   virtual ~PairController() = default;
@@ -134,9 +135,13 @@ class PairController {
   // action may destroy the callback's owner.
   std::optional<PairAction> next();
 
-  // Evaluates the facts and queues the resulting actions. Call it every kPollInterval, and whenever
-  // something may have changed.
+  // Evaluates the facts and queues the resulting actions. Call it every poll_interval(), and
+  // whenever something may have changed.
   void poll();
+  // Returns the time within which the next poll() must follow the last one.
+  [[nodiscard]] Milliseconds poll_interval() const {
+    return is_calm_ ? kCalmPollInterval : kPollInterval;
+  }
 
   // ---- The peer.
   // Returns whether this node may connect to its peer now. A node that is about to lead must not
@@ -389,6 +394,7 @@ class PairController {
   bool handles_refusal_ = false;  // See StartFacts::has_just_responded.
   bool left_witness_ = false;
   bool polling_ = false;
+  bool is_calm_ = false;  // No deadline is near, as of the last poll.
   bool ended_ = false;
 };
 

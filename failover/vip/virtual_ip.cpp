@@ -10,7 +10,8 @@
 namespace tandemq::failover {
 namespace {
 
-constexpr Milliseconds kAddressPollInterval = 100ms;
+// A little less than the 100 ms between two calm polls, because the first may have been late.
+constexpr Milliseconds kAddressPollInterval = 90ms;
 constexpr Milliseconds kAddressTimeout = 5s;  // The address normally arrives within 0.2 s.
 constexpr std::uint32_t kUnexpectedPolls = 20;
 constexpr std::uint32_t kMissingPolls = 50;  // keepalived normally needs 0.2 s.

@@ -2,6 +2,7 @@
 
 #include "base/format.hpp"
 #include "config/config.hpp"
+#include "os/tick.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -93,7 +94,7 @@ void DiskGuard::poll() {
   if (is_stalled() != stalled_) callbacks_.stalled(stalled_ = !stalled_);
   if ((++polls_ % kPollsPerCheck == 0 || free_bytes_ < kBytesPerCheck) && !is_checking_)
     check(probe_failed_ || polls_ % kPollsPerSync == 0);
-  timer_.expires_after(kDiskPoll);
+  timer_.expires_at(next_tick(kDiskPoll));
   timer_.async_wait([this](const asio::error_code& error) {
     if (!error) poll();
   });

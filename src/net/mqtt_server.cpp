@@ -9,6 +9,7 @@
 #include "net/relay/relayed_listeners.hpp"
 #include "os/entropy.hpp"
 #include "os/process_limits.hpp"
+#include "os/tick.hpp"
 
 #include <algorithm>
 #include <array>
@@ -75,7 +76,7 @@ void MqttServer::place_hubs(HubPlacement placement) {
   const bool shares = placement.shares_core_thread();
   for (const auto& thread : net_threads_)
     if (thread->hub().loop().is_on_core() != shares) thread->hub().share_core_thread(shares);
-  placement_timer_.expires_after(HubPlacement::kInterval);
+  placement_timer_.expires_at(next_tick(HubPlacement::kInterval));
   placement_timer_.async_wait([this, placement](const asio::error_code& error) mutable {
     if (error) return;
     placement.add(sample_load());

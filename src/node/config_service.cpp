@@ -9,6 +9,7 @@
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "os/process_limits.hpp"
+#include "os/tick.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -117,7 +118,7 @@ void ConfigService::start() {
 
 // Only this service changes the version on a primary, so there the timer ends.
 void ConfigService::watch() {
-  timer_.expires_after(kVersionPoll);
+  timer_.expires_at(next_tick(kVersionPoll));
   timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;
     const bool is_current = stamp_of(parts_.entries) == configuration_.in_force.stamp;

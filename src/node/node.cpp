@@ -7,6 +7,7 @@
 #include "net/bridge_session.hpp"
 #include "node/login_cache.hpp"
 #include "os/entropy.hpp"
+#include "os/tick.hpp"
 
 #include <array>
 #include <chrono>
@@ -217,7 +218,7 @@ void Node::run_periodic_checks() {
     check_as_primary(primary, resident_bytes, now);
   };
   runner_.post(as_primary, [this] { check_as_standby(); });
-  check_timer_.expires_after(kPeriodicCheckInterval);
+  check_timer_.expires_at(next_tick(kPeriodicCheckInterval));
   check_timer_.async_wait([this](const asio::error_code& error) {
     if (!error) run_periodic_checks();
   });

@@ -21,6 +21,7 @@ namespace {
 using VrrpInstance = doctor::KeepalivedFile::Instance;
 
 constexpr Milliseconds kKeepalivedPoll = 100ms;
+constexpr Milliseconds kKeepalivedPollSlack = 10ms;  // The previous poll may have been late.
 constexpr std::uint32_t kPollsPerProbe = 5;
 // Counted in polls, so that a pause of the whole machine does not count.
 constexpr std::uint32_t kUnreadPollsMax = 10;
@@ -130,7 +131,7 @@ Result<void> KeepalivedWatch::start() {
 }
 
 bool KeepalivedWatch::poll(bool leads, bool is_misplaced, Instant now) {
-  if (now - polled_at_ < kKeepalivedPoll) return false;
+  if (now - polled_at_ < kKeepalivedPoll - kKeepalivedPollSlack) return false;
   polled_at_ = now;
   const std::string id_before = router_id();
   if (std::string sockets = vrrp_sockets(); sockets != sockets_) {

@@ -6,6 +6,7 @@
 #include "config/vip_addresses.hpp"
 #include "failover/forecast.hpp"
 #include "failover/witness/make_witness.hpp"
+#include "os/tick.hpp"
 #include "pair/pair_status.hpp"
 #include "replication/last_acknowledged.hpp"
 #include "store/damage_report.hpp"
@@ -171,7 +172,10 @@ failover::PairView PairService::current_view() const {
 }
 
 void PairService::schedule_poll() {
-  poll_timer_.expires_after(failover::PairController::kPollInterval);
+  poll_interval_ = sites_.is_handing_over() ? failover::PairController::kPollInterval
+                                            : controller_.poll_interval();
+  poll_timer_.expires_at(
+      tick_before(std::chrono::steady_clock::now() + poll_interval_, poll_interval_));
   poll_timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;
     poll();
@@ -194,6 +198,7 @@ void PairService::poll() {
   if (const std::string why = sites_.poll_handover(callbacks_.is_stopping()); !why.empty())
     controller_.on_site_handed_over(why);
   controller_.poll();
+  if (controller_.poll_interval() < poll_interval_) schedule_poll();
   schedule_actions();
   service_.poll();
   log_wait();

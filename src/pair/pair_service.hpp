@@ -110,7 +110,7 @@ class PairService {
 
   [[nodiscard]] PairRequests& requests() { return requests_; }
   // Checks the listeners, disk, virtual IP and peer, lets the PairController decide, and schedules
-  // its actions. Runs every PairController::kPollInterval; also call it when something may have
+  // its actions. Runs every PairController::poll_interval(); also call it when something may have
   // changed.
   void poll();
   [[nodiscard]] PairStatus status() const;
@@ -196,6 +196,7 @@ class PairService {
   bool blocked_only_by_api_ = false;  // See failover::is_blocked_only_by_api().
   std::string logged_blocker_;        // The last logged reason for a blocked verdict.
   asio::steady_timer poll_timer_;
+  Milliseconds poll_interval_{};    // The interval with which `poll_timer_` was set.
   bool actions_scheduled_ = false;  // Whether the task of schedule_actions() is pending.
   bool vip_released_ = false;
 };

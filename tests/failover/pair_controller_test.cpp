@@ -105,6 +105,23 @@ TEST_CASE("a standby takes over from a primary that dies right after it has said
   CHECK(node.role() == Role::promoting);
 }
 
+TEST_CASE("a calm standby polls rarely, and takes over no later for that") {
+  for (Milliseconds phase = 0ms; phase < PairController::kCalmPollInterval; phase += 7ms) {
+    Node node;
+    for (int ping = 0; ping < 20; ++ping) {
+      node.view.now += PairController::kCalmPollInterval;
+      node.view.standby.last_frame_at = node.view.now - phase;
+      node.controller.poll();
+    }
+    REQUIRE(node.controller.poll_interval() == PairController::kCalmPollInterval);
+    const Instant deadline = node.view.standby.last_frame_at + Settings{}.heartbeat_timeout;
+    for (; node.view.now < deadline; node.controller.poll())
+      node.view.now += node.controller.poll_interval();
+    CHECK(node.role() == Role::promoting);
+    CHECK(node.view.now - deadline < PairController::kPollInterval);
+  }
+}
+
 TEST_CASE("a standby takes over only when no input from the primary waits or arrives") {
   Node node;
   node.view.now = node.view.input_at = node.view.now + Settings{}.heartbeat_timeout;

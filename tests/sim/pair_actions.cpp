@@ -62,7 +62,6 @@ PairView PairNode::see() const {
 
 void PairNode::look() {
   Life& life = *life_;
-  life.look_at = world_.now + PairController::kPollInterval;
   if (store_->damage().found()) static_cast<void>(failover::record_damage(*life.file));
   if (life.feed) life.feed->set_disk_late(is_frozen_for(kDiskLate), world_.now);
   if (life.controller->awaits_successor()) life.feed->end_hold_down();
@@ -72,6 +71,7 @@ void PairNode::look() {
     drop_link();
   }
   life.controller->poll();
+  life.look_at = world_.now + life.controller->poll_interval();
   if (has(PairFault::alone_unproven)) life.controller->prove_blindly();
   act_soon();
   report();
