@@ -10,6 +10,10 @@ constexpr Milliseconds kHoldDownMin = 2s;
 constexpr Milliseconds kHoldDownMax = 5min;
 // After this long in sync, earlier losses no longer count.
 constexpr Milliseconds kSteadyInSync = 10min;
+// With a shorter replication.timeout_ms, a standby that waits for its periodic sync might seem
+// lost.
+constexpr Milliseconds kLateFlushTimeoutMin = 1s;
+constexpr std::uint64_t kLateFlushBytesMax = 1U << 20U;  // Beyond this, the disks set the pace.
 
 }  // namespace
 
@@ -105,17 +109,25 @@ bool CommitQuorum::is_settled() const {
 bool CommitQuorum::needs_flush() const {
   const bool is_awaited = std::min(awaited_.local, awaited_.flushed) != UINT64_MAX;
   if (change_ == QuorumChange::alone || is_awaited) return true;
-  const bool is_solo = phase() == CommitPoint::Phase::solo;
-  return point_.needs_flush() && (!is_solo || awaited_.last > point_.local().flushed);
+  const Lsn last = phase() == CommitPoint::Phase::solo ? awaited_.last : flush_awaited();
+  return point_.needs_flush() && last > point_.local().flushed;
+}
+
+Lsn CommitQuorum::flush_awaited() const {
+  const bool may_wait = in_sync() && config_.timeout >= kLateFlushTimeoutMin &&
+                        log_.bytes_from(point_.standby().flushed + 1) <= kLateFlushBytesMax;
+  return may_wait ? awaited_.last : UINT64_MAX;
 }
 
 Lsn CommitQuorum::write_awaited() const {
-  const bool waits_for_standby = in_sync() && config_.mode != ReplicationMode::async;
+  const bool waits_for_standby =
+      in_sync() && config_.mode != ReplicationMode::async && awaited_.local == UINT64_MAX;
   return waits_for_standby ? point_.standby().received : UINT64_MAX;
 }
 
 bool CommitQuorum::needs_standby_flush() const {
-  return config_.mode == ReplicationMode::flushed || awaited_.flushed != UINT64_MAX;
+  return awaited_.flushed != UINT64_MAX ||
+         (config_.mode == ReplicationMode::flushed && flush_awaited() > point_.standby().flushed);
 }
 
 Lsn CommitQuorum::first_awaited() const {
@@ -128,7 +140,9 @@ Lsn CommitQuorum::first_awaited() const {
 
 Lsn CommitQuorum::first_unconfirmed() const {
   if (phase() == CommitPoint::Phase::solo) return UINT64_MAX;
-  return std::min(first_awaited(), point_.standby().received + 1);
+  // Behind an output that waits only for this node, others may still wait for the standby.
+  return std::min(
+      {first_awaited(), point_.standby().received + 1, awaited_.written, awaited_.flushed});
 }
 
 Instant CommitQuorum::waiting_since() const {

@@ -75,11 +75,15 @@ class CommitQuorum {
   [[nodiscard]] bool is_settled() const;
   // Returns whether an ordinary commit currently requires a sync of this node's disk.
   [[nodiscard]] bool syncs_commits() const { return point_.needs_flush(); }
-  // Returns the last record whose local write can advance a commit before the standby responds
-  // again, or UINT64_MAX if there is no such limit.
+  // Returns the last record whose local write or sync can advance a commit before the standby
+  // responds again, or UINT64_MAX if there is no such limit.
   [[nodiscard]] Lsn write_awaited() const;
   // Returns whether a commit, or the switch to committing alone, needs a flush of this node's log.
   [[nodiscard]] bool needs_flush() const;
+  // Returns the last record that a pair in the mode `flushed` must flush at once. Later ones, such
+  // as subscribers' acknowledgements, join the next commit or the periodic sync, which spares the
+  // disks.
+  [[nodiscard]] Lsn flush_awaited() const;
   // Returns whether commits need the standby to flush its log.
   [[nodiscard]] bool needs_standby_flush() const;
   // Returns the first record for which an output waits on the standby.

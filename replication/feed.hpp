@@ -53,7 +53,10 @@ class Feed {
   void set_disk_late(bool late, Instant now);
   // Sets the records that acknowledgements to clients are waiting for, at each commit level. Call
   // it before append().
-  void await(const Awaited& awaited) { quorum_.await(awaited); }
+  void await(const Awaited& awaited) {
+    quorum_.await(awaited);
+    stream_.request_flush();
+  }
   // Sets whether the State has changes that cannot be sealed yet. A switchover waits for them.
   void set_record_open(bool open) { is_record_open_ = open; }
   // Stops committing further records before this node gives up the lead, unless it leads alone.

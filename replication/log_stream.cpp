@@ -119,8 +119,15 @@ void LogStream::send(std::vector<SharedText>&& records) {
   next_ += records.size();
   sent_.push_back({next_ - 1, bytes});
   unreceived_bytes_ += bytes;
+  has_requested_flush_ = quorum_ && quorum_->needs_standby_flush();
   output_.frames.emplace_back(
-      Records{first, committed(), quorum_ && quorum_->needs_standby_flush(), std::move(records)});
+      Records{first, committed(), has_requested_flush_, std::move(records)});
+}
+
+void LogStream::request_flush() {
+  if (!has_requested_flush_ && sends_log() && quorum_->flush_awaited() < next_ &&
+      quorum_->needs_standby_flush())
+    send({});
 }
 
 bool LogStream::acknowledge(const Durable& durable) {

@@ -55,6 +55,9 @@ class LogStream {
   // Sends the standby further records until the window is full, and requests a disk read for
   // those that are not in memory.
   void send_records();
+  // Sends an empty Records frame if an output now waits for the flush of a record that was sent
+  // without that request. Requires a quorum.
+  void request_flush();
   // Requests the next piece of the snapshot, if one may be sent now.
   void request_rows(Instant now);
   // Releases the snapshot and log kept for an absent standby, once their time is up.
@@ -118,6 +121,7 @@ class LogStream {
   std::uint64_t unreceived_bytes_ = 0;
   Durable acknowledged_;
   bool has_acknowledged_ = false;
+  bool has_requested_flush_ = false;  // The flag of the last Records frame.
   SnapshotSender snapshot_;
   Lsn resumes_at_ = UINT64_MAX;  // The first record that the absent standby had not received.
   Lsn unreadable_at_ = 0;        // A standby that needs this record gets a snapshot. 0: none.
