@@ -15,7 +15,8 @@ ifeq ($(FLAVOUR),release)
   COMPILER := $(CXX)
   # -g1 is enough for backtraces, including inlined functions. To inspect variables in a debugger,
   # use DEBUG=-g, which takes a fifth longer to compile.
-  FLAVOUR_FLAGS := -O2 $(DEBUG) $(HARDENED)
+  # All symbols are bound at the start, so the PLT would only add a jump to each call of a library.
+  FLAVOUR_FLAGS := -O2 -fno-plt $(DEBUG) $(HARDENED)
 else ifeq ($(FLAVOUR),tsan)
   # With a precompiled header, clang compiles this faster than g++.
   COMPILER := clang++
@@ -75,6 +76,7 @@ OWN_CXXFLAGS := -std=c++20 $(FLAVOUR_FLAGS) -pthread -ffile-prefix-map=$(CURDIR)
 OWN_CXXFLAGS += $(if $(IS_GCC),-Wno-restrict -Wno-dangling-reference)
 
 # The flags for each kind of unit in units.txt.
+FLAGS_avx2 = $(if $(filter x86_64-%,$(shell $(COMPILER) -dumpmachine)),-mavx2)
 FLAGS_test := -O0 -DDOCTEST_CONFIG_SUPER_FAST_ASSERTS
 ifeq ($(SANITIZED),)
   # g++ stops inlining early in a large unit. On the message path, higher limits save 6 % of the

@@ -1,5 +1,7 @@
 #include "base/checksum.hpp"
 
+#include "base/checksum_avx2.hpp"
+
 #include <xxhash.h>
 
 namespace tandemq {
@@ -9,8 +11,12 @@ std::uint64_t table_secret = 0;
 
 }  // namespace
 
-// The faster "dispatch" variant slows down other code (findings/xxhash_dispatch_slows.sh).
 std::uint64_t checksum(ByteView bytes, std::uint64_t seed) {
+#ifdef __x86_64__
+  constexpr std::size_t kVectorBytesMin = 16'384;  // The vector units take a while to wake up.
+  if (bytes.size() >= kVectorBytesMin && __builtin_cpu_supports("avx2"))
+    return checksum_avx2(bytes.data(), bytes.size(), seed);
+#endif
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
 }
 

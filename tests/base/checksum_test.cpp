@@ -4,6 +4,7 @@
 #include <string>
 
 #include <doctest/doctest.h>
+#include <xxhash.h>
 
 namespace tandemq {
 
@@ -27,6 +28,14 @@ TEST_CASE("a checksum changes with every bit, with the length and with the seed"
 TEST_CASE("a checksum of a view does not depend on where the bytes lie") {
   const std::string text = "xthe same bytes";
   CHECK(checksum(ByteView(text).substr(1)) == checksum("the same bytes"));
+}
+
+TEST_CASE("the checksum of a large input is that of the library, whatever the processor") {
+  std::string text;
+  for (std::uint64_t seed = 0; text.size() < 70'000; ++seed) {
+    for (int i = 0; i < 997; ++i) text.push_back(static_cast<char>(text.size() * seed >> 3U));
+    CHECK(checksum(text, seed % 3) == XXH3_64bits_withSeed(text.data(), text.size(), seed % 3));
+  }
 }
 
 }  // namespace tandemq
