@@ -10,6 +10,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kChecksumSize = 8;
+constexpr std::size_t kLargeRecordBytes = 16'384;
 constexpr std::uint64_t kMutationsExpectedMax = 16'384;  // Caps the memory for a corrupt count.
 
 std::string at(Lsn lsn) {
@@ -34,7 +35,7 @@ Result<OpenedRecord> read_all(RecordReader reader) {
 }  // namespace
 
 void RecordDraft::add(const Mutation& mutation) {
-  Writer writer(mutations_);
+  Writer writer(bytes_);
   write_mutation(writer, mutation);
   ++count_;
 }
@@ -43,7 +44,10 @@ Record RecordDraft::seal(const Position& previous, Term term, Instant at) {
   Record record;
   record.position = {term, previous.lsn + 1, 0};
   std::string bytes;
-  bytes.reserve(mutations_.size() + 64);
+  const std::size_t room = bytes_.size() + 2 * kChecksumSize;  // Also for a longer count.
+  const bool is_large = room >= kLargeRecordBytes;
+  const bool takes_buffer = is_large && 2 * room >= bytes_.capacity();
+  bytes.reserve(takes_buffer ? room + room / 16 : room);
   Writer writer(bytes);
   writer.u8(kRecordFormat);
   writer.u64(term.counter);
@@ -52,11 +56,16 @@ Record RecordDraft::seal(const Position& previous, Term term, Instant at) {
   writer.u64(previous.chain);
   writer.u64(static_cast<std::uint64_t>(at.ms));
   writer.varint(count_);
-  writer.bytes(mutations_);
+  if (takes_buffer) {
+    bytes_.replace(0, kHeadBytes, bytes).swap(bytes);
+  } else {
+    writer.bytes(ByteView(bytes_).substr(kHeadBytes));
+  }
   record.position.chain = checksum(bytes, previous.chain);
   writer.u64(record.position.chain);
   record.bytes = std::move(bytes);
-  mutations_.clear();
+  bytes_.resize(kHeadBytes);
+  if (is_large && !takes_buffer) bytes_.shrink_to_fit();  // Otherwise no later record would fit it.
   count_ = 0;
   return record;
 }

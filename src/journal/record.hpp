@@ -36,18 +36,21 @@ struct Record {
   SharedText bytes;
 };
 
-// Collects the mutations of a batch as bytes; keeps its capacity from batch to batch.
+// Collects the mutations of a batch as bytes. A large record takes over the buffer, and a small one
+// gets a copy.
 class RecordDraft {
  public:
   void add(const Mutation& mutation);
   [[nodiscard]] bool empty() const { return count_ == 0; }
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  [[nodiscard]] std::size_t size() const { return mutations_.size(); }
+  [[nodiscard]] std::size_t size() const { return bytes_.size() - kHeadBytes; }
   // Returns the added mutations as the record that follows `previous`, and empties the draft.
   Record seal(const Position& previous, Term term, Instant at);
 
  private:
-  std::string mutations_;
+  static constexpr std::size_t kHeadBytes = 42;  // With a count of one byte.
+
+  std::string bytes_ = std::string(kHeadBytes, '\0');  // Room for the head, then the mutations.
   std::uint64_t count_ = 0;
 };
 

@@ -1,5 +1,6 @@
 #include "journal/record.hpp"
 
+#include <random>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -73,4 +74,23 @@ TEST_CASE("the error says which record and what is wrong with it") {
   CHECK(open_record(unknown, {}).error().text ==
         "record 1: format 9 is not supported, only format 2");
   CHECK(open_record("", {}).error().text == "record 1: shorter than its header");
+}
+
+TEST_CASE("one draft seals records of any size and count, and none keeps much unused memory") {
+  std::mt19937 random(1);
+  RecordDraft draft;
+  Position previous;
+  for (int round = 0; round < 100; ++round) {
+    const std::size_t count = 1 + random() % (random() % 2 == 0 ? 3 : 300);
+    const std::string topic(random() % 100'000 / count >> random() % 4, 't');
+    for (std::size_t i = 0; i < count; ++i) draft.add(RetainedCleared{topic});
+    const Record record = draft.seal(previous, kTerm, kAt);
+    CHECK(draft.size() == 0);
+    CHECK(record.bytes.text().capacity() <= 2 * record.bytes.size() + 64);
+    const auto opened = open_record(record.bytes, previous);
+    REQUIRE(opened.has_value());
+    REQUIRE(opened->mutations.size() == count);
+    CHECK((std::get<RetainedCleared>(opened->mutations.back()).topic == topic));
+    previous = record.position;
+  }
 }
