@@ -34,7 +34,7 @@ Hub::Hub(asio::io_context& io, std::uint8_t sink, const ListenerLimits& limits,
       setup_(limits_by_listener_, setup_callbacks()),
       throttle_(loop_, [this](ConnectionId id) { return resume(id); }),
       fast_path_(loop_, events_, sink, fast_path_callbacks()),
-      buffer_(std::make_unique<char[]>(kBufferBytes)) {}
+      buffer_(std::make_unique_for_overwrite<char[]>(kBufferBytes + kPacketRestBytes)) {}
 
 Hub::~Hub() = default;
 

@@ -114,7 +114,8 @@ class Hub {
 
  private:
   using Clock = std::chrono::steady_clock;
-  static constexpr std::size_t kBufferBytes = 65'536;  // The size of one read.
+  static constexpr std::size_t kBufferBytes = 65'536;       // The size of one read.
+  static constexpr std::size_t kPacketRestBytes = 262'144;  // See read_once().
 
   void add_socket(Descriptor offered, std::unique_ptr<Origin> origin, Transport transport);
   [[nodiscard]] ConnectionSetup::Callbacks setup_callbacks();

@@ -7,6 +7,7 @@
 #include "os/local_peer.hpp"
 #include "topic/name.hpp"
 
+#include <algorithm>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -80,7 +81,15 @@ void Hub::ready(ConnectionId id, Interest ready) {
 }
 
 ClientSocket::ReadResult Hub::read_once(ClientSocket& socket) {
-  const ClientSocket::ReadResult result = socket.read({buffer_.get(), kBufferBytes});
+  ClientSocket::ReadResult result = socket.read({buffer_.get(), kBufferBytes});
+  // The inbox copies an incomplete packet, so read the rest of a large one if it has arrived.
+  if (result.size == kBufferBytes && socket.logged_in && !socket.tls && !socket.websocket) {
+    const std::size_t missing = socket.inbox.missing_bytes({buffer_.get(), kBufferBytes});
+    if (missing > 0) {
+      result = socket.read({buffer_.get() + kBufferBytes, std::min(missing, kPacketRestBytes)});
+      result.size += kBufferBytes;
+    }
+  }
   if (socket.websocket) {
     on_websocket_bytes(socket, {buffer_.get(), result.size});
   } else if (result.size > 0) {

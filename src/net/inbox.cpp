@@ -60,6 +60,13 @@ void Inbox::parse(ByteView bytes, ConnectionId from, std::uint32_t packet_size_m
   partial_ = used > 0 ? std::make_unique<std::string>(whole->substr(used)) : std::move(whole);
 }
 
+std::size_t Inbox::missing_bytes(ByteView bytes) const {
+  if (broken_ || skip_left_ > 0) return 0;
+  const ByteView head = partial_ ? ByteView(*partial_) : bytes;
+  const std::size_t size = mqtt::cut_frame(head, mqtt::kPacketSizeMax).size;
+  return size - std::min(size, kept_bytes() + bytes.size());
+}
+
 void Inbox::stop() {
   broken_ = true;
   partial_.reset();

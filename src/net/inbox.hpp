@@ -36,6 +36,10 @@ class Inbox {
   void parse(ByteView bytes, ConnectionId from, std::uint32_t packet_size_max,
              std::vector<Event>& events, PublishGate* gate = nullptr, const Bypass& bypass = {});
 
+  // Returns how many bytes would complete the packet that is under way, if parse() got `bytes`
+  // first. Returns 0 if that packet ends within `bytes`, or if its size is unknown.
+  [[nodiscard]] std::size_t missing_bytes(ByteView bytes) const;
+
   // Discards the buffered bytes, and ignores all further input.
   void stop();
 

@@ -163,4 +163,16 @@ TEST_CASE("MQTT 3: a topic that does not fit into a packet that is too large is 
   CHECK(std::holds_alternative<Malformed>(events[1]));
 }
 
+TEST_CASE("the inbox says how many bytes would complete a packet") {
+  Inbox inbox;
+  std::vector<Event> events;
+  inbox.parse(connect(mqtt::Version::v5), kFrom, kSizeMax, events);
+  const std::string packet = publish(mqtt::Version::v5, std::string(300, 'x'));
+  CHECK(inbox.missing_bytes(packet.substr(0, 2)) == 0);  // The size is still unknown.
+  CHECK(inbox.missing_bytes(packet.substr(0, 100)) == packet.size() - 100);
+  inbox.parse(packet.substr(0, 100), kFrom, kSizeMax, events);
+  CHECK(inbox.missing_bytes(packet.substr(100, 50)) == packet.size() - 150);
+  CHECK(inbox.missing_bytes(packet.substr(100) + packet) == 0);
+}
+
 }  // namespace tandemq
