@@ -117,16 +117,21 @@ void release_if_large(std::string& buffer) {
 }  // namespace
 
 Channel::Channel(Side side, Identity us)
-    : side_(side), us_(std::move(us)), greetings_(greeting_of(side_, us_)), output_(greetings_) {}
+    : side_(side), us_(std::move(us)), greetings_(greeting_of(side_, us_)) {
+  output_.own() = greetings_;
+}
 
 void Channel::take_output(std::string& out) {
-  if (out.empty()) {
-    out.swap(output_);
-  } else {
-    out.append(output_);
-    output_.clear();
-  }
-  release_if_large(output_);
+  for (const std::size_t begin = out.size(); out.size() - begin < output_.size();)
+    out.append(output_.piece_at(out.size() - begin));
+  output_.clear();
+  release_if_large(output_.own());
+}
+
+void Channel::take_output(SplicedBytes& out) {
+  out.clear();
+  release_if_large(out.own());
+  std::swap(out, output_);
 }
 
 Result<void> Channel::receive(ByteView bytes, const std::function<void(Frame&&)>& visit) {
@@ -156,17 +161,25 @@ Result<void> Channel::receive(ByteView bytes, const std::function<void(Frame&&)>
 
 void Channel::send(const Frame& frame) {
   ENSURE(is_open(), "a frame goes to a peer that has proved itself");
-  const std::size_t begin = output_.size();
-  Writer writer(output_);
+  std::string& own = output_.own();
+  const std::size_t begin = own.size();
+  const std::size_t size_before = output_.size();
+  Writer writer(own);
   writer.u32(0);
-  version_ == 9 ? protocol_9_.write(writer, frame) : write_frame(writer, frame);
-  const std::size_t size = output_.size() - begin - kLengthBytes;
-  if (size == 0) return output_.resize(begin);
+  if (version_ == 9) {
+    protocol_9_.write(writer, frame);
+  } else if (sent_) {
+    write_frame(writer, frame);  // The tag needs the frame in one piece.
+  } else {
+    write_frame(output_, frame);
+  }
+  const std::size_t size = output_.size() - size_before - kLengthBytes;
+  if (size == 0) return own.resize(begin);
   ENSURE(size <= kFrameBytesMax, "a frame is cut before it is too large for the peer");
   std::string length;
   Writer(length).u32(static_cast<std::uint32_t>(size));
-  output_.replace(begin, kLengthBytes, length);
-  if (sent_) output_.append(view_of(sent_->next(ByteView(output_).substr(begin))));
+  own.replace(begin, kLengthBytes, length);
+  if (sent_) own.append(view_of(sent_->next(ByteView(own).substr(begin))));
 }
 
 Result<std::size_t> Channel::step_size(ByteView have) const {
@@ -217,7 +230,7 @@ Result<void> Channel::on_greeting(ByteView step) {
   }
   if (side_ == Side::dialler) {
     greetings_.append(step);
-    output_.append(proof_of(side_));
+    output_.own().append(proof_of(side_));
   } else {
     greetings_.insert(0, step);
   }
@@ -233,7 +246,7 @@ Result<void> Channel::on_proof(ByteView step) {
   }
   // The dialler has proved itself first: an attacker gets no data for guessing the secret.
   if (side_ == Side::acceptor)
-    output_.append(proved ? proof_of(side_) : std::string(view_of(kNoProof)));
+    output_.own().append(proved ? proof_of(side_) : std::string(view_of(kNoProof)));
   if (!proved)
     return failure("does not know our secret: copy the same replication.secret_file to both nodes");
   if (below_.empty()) {

@@ -55,6 +55,7 @@ class Channel {
 
   // Moves the pending output to the end of `out`.
   void take_output(std::string& out);
+  void take_output(SplicedBytes& out);  // Replaces `out` instead, and copies nothing.
   [[nodiscard]] std::size_t output_size() const { return output_.size(); }
   // Processes received bytes, and calls `visit` with each complete, authentic frame. An error ends
   // the connection; its text is for the log. Remaining output may still be sent, which tells a peer
@@ -112,7 +113,7 @@ class Channel {
   std::optional<Tags> received_;
   std::uint64_t frames_received_ = 0;
   std::string input_;  // The received part of an incomplete step.
-  std::string output_;
+  SplicedBytes output_;
 };
 
 }  // namespace tandemq

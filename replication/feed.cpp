@@ -17,6 +17,8 @@ namespace {
 constexpr std::uint64_t kLagBytesMax = 4U << 20U;
 // A standby that is busy with pages may keep a commit waiting for this many timeouts.
 constexpr int kBusyTimeouts = 5;
+// The confirmed records that stay in memory for a standby that keeps up.
+constexpr std::uint64_t kInSyncRecentBytes = 64U << 10U;
 
 std::uint64_t records_between(Lsn from, Lsn to) {
   return to - std::min(from, to);
@@ -47,7 +49,9 @@ void Feed::append(const Record& record, Instant now) {
   if (!has_acknowledged_)
     has_acknowledged_ = open_record(record.bytes).map(acknowledges).value_or(true);
   const Lsn unconfirmed = quorum_.first_unconfirmed();
-  log_.shrink(recent_bytes_, unconfirmed);
+  // Memory that is freed soon is still in the processor's cache when the next record gets it.
+  const bool keeps_up = quorum_.in_sync() && stream_.phase() == Phase::streaming;
+  log_.shrink(keeps_up ? std::min(kInSyncRecentBytes, recent_bytes_) : recent_bytes_, unconfirmed);
   next_message_ids_.emplace_back(record.position.lsn, state_.next_message_id());
   while (next_message_ids_.size() > 1 && next_message_ids_[1].first < unconfirmed)
     next_message_ids_.pop_front();

@@ -29,7 +29,6 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kReadBytes = 262'144;
 constexpr std::size_t kEncryptBytes = 262'144;  // The amount per write; it fits the CPU's cache.
-constexpr std::size_t kTlsRecordBytes = 16'384;
 constexpr Seconds kFlushTimeout = 1s;  // The time allowed for sending queued frames after closing.
 // A peer that is writing a snapshot may not read for a while, and Feed decides whether that is too
 // long. This timeout only ends connections to a machine that is gone.
@@ -117,7 +116,7 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   // Reading continues after it, because the peer may have sent the reason.
   std::string write_error;
   std::shared_ptr<Handlers> handlers;  // Null after the link has ended or was closed.
-  std::string outgoing;     // Output taken from the channel, which meanwhile collects more.
+  SplicedBytes outgoing;    // Output taken from the channel, which meanwhile collects more.
   std::size_t taken = 0;    // The bytes of `outgoing` that were moved to `sending`.
   std::size_t written = 0;  // The bytes of `outgoing` that the kernel has accepted.
   std::string sending_encrypted;
@@ -126,6 +125,7 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   std::uint64_t received_bytes = 0;
   Clock::time_point read_at = Clock::now();
   std::array<char, kReadBytes> incoming;
+  std::array<char, kReadBytes> decrypted;
 };
 
 PeerLink::Wire::Wire(tcp::socket connected, std::shared_ptr<asio::ssl::context> context,
@@ -233,12 +233,18 @@ void PeerLink::Wire::on_read(const asio::error_code& error, std::size_t size) {
 void PeerLink::Wire::decrypt(ByteView bytes) {
   tls->set_input(bytes);
   if (phase == Phase::securing) secure();
-  std::array<char, kTlsRecordBytes> plain;
-  while (phase == Phase::speaking) {
-    const Result<std::size_t> size = tls->read(plain);
-    if (!size) return end(fmt::format("{} {}", the_peer(), size.error().text), Phase::flushing);
-    if (*size == 0) return;
-    on_plaintext({plain.data(), *size});
+  // The channel gets many TLS records at once, because it must copy a frame that comes in pieces.
+  for (bool is_full = true; is_full && phase == Phase::speaking;) {
+    std::size_t filled = 0;
+    Result<std::size_t> size;
+    do {
+      size = tls->read(std::span(decrypted).subspan(filled));
+      filled += size.value_or(0);
+      is_full = filled == decrypted.size();
+    } while (size.value_or(0) > 0 && !is_full);
+    if (filled > 0) on_plaintext({decrypted.data(), filled});
+    if (!size && phase == Phase::speaking)
+      end(fmt::format("{} {}", the_peer(), size.error().text), Phase::flushing);
   }
 }
 
@@ -301,18 +307,20 @@ void PeerLink::Wire::flush() {
 void PeerLink::Wire::fill_sending() {
   const bool may_speak = !tls || tls->is_open();
   if (may_speak && taken == outgoing.size()) {
-    outgoing.clear();
     taken = written = 0;
     channel.take_output(outgoing);
   }
-  const ByteView piece = ByteView(outgoing).substr(taken, tls ? kEncryptBytes : ByteView::npos);
-  if (may_speak) taken += piece.size();
   if (!tls) {
-    sending = piece;
+    sending = outgoing.piece_at(taken);
+    taken += sending.size();
     return;
   }
-  if (may_speak && !piece.empty() && !tls->write(piece))
-    return on_written(std::make_error_code(std::errc::protocol_error), 0);
+  for (const std::size_t stop = std::min(outgoing.size(), taken + kEncryptBytes);
+       may_speak && taken < stop;) {
+    const ByteView piece = outgoing.piece_at(taken).substr(0, stop - taken);
+    taken += piece.size();
+    if (!tls->write(piece)) return on_written(std::make_error_code(std::errc::protocol_error), 0);
+  }
   sending_encrypted.swap(encrypted);
   encrypted.clear();
   sending = sending_encrypted;
@@ -399,6 +407,12 @@ void PeerLink::set_handlers(Handlers handlers) {
 void PeerLink::send(const Frame& frame) {
   ENSURE(is_open(), "frames go to a peer that has proved itself");
   wire_->send(frame);
+}
+
+void PeerLink::send_now(std::span<const Frame> frames) {
+  ENSURE(is_open(), "frames go to a peer that has proved itself");
+  for (const Frame& frame : frames) wire_->channel.send(frame);
+  if (!frames.empty()) wire_->flush();
 }
 
 void PeerLink::close() {

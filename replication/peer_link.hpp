@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 
 #include <asio/io_context.hpp>
@@ -49,6 +50,8 @@ class PeerLink {
   void set_handlers(Handlers handlers);
   // Queues `frame`. Requires is_open(). The frames of one turn of the event loop share one write.
   void send(const Frame& frame);
+  // Queues `frames`, and writes without waiting for the end of the turn. Calls no handler.
+  void send_now(std::span<const Frame> frames);
   // Closes the link. If it has ever opened, queued frames are still sent, for up to a second.
   void close();
 

@@ -41,7 +41,8 @@ constexpr auto kLastTable = static_cast<Table>(kTableCount - 1);
 // visit() lists the fields of each frame once, for both directions: `Out` writes and `In` reads.
 class Out {
  public:
-  explicit Out(Writer& writer) : writer_(writer) {}
+  // If `spliced` is not null, `writer` must append to its own bytes.
+  Out(Writer& writer, SplicedBytes* spliced) : writer_(writer), spliced_(spliced) {}
 
   void number(const char*, std::uint64_t value) { writer_.varint(value); }
   void last_number(const char*, std::optional<std::uint64_t> value) {
@@ -84,6 +85,7 @@ class Out {
   void end_of(const IpEndpoint& end);
 
   Writer& writer_;
+  SplicedBytes* spliced_;
 };
 
 class In {
@@ -203,7 +205,10 @@ void In::history(const char* field, TermHistory& value) {
 
 void Out::records(const char*, const std::vector<SharedText>& value) {
   writer_.varint(value.size());
-  for (const SharedText& record : value) writer_.varint_bytes(record);
+  for (const SharedText& record : value) {
+    writer_.varint(record.size());
+    spliced_ != nullptr ? spliced_->append(record) : writer_.bytes(record);
+  }
 }
 
 void In::records(const char* field, std::vector<SharedText>& value) {
@@ -433,12 +438,21 @@ Result<Frame> read_kind(std::size_t kind, Reader& reader) {
   }
 }
 
+void write_kind(Writer& writer, const Frame& frame, SplicedBytes* spliced) {
+  writer.u8(static_cast<std::uint8_t>(frame_kind(frame.index())));
+  Out out(writer, spliced);
+  std::visit([&](const auto& fields) { visit(out, fields); }, frame);
+}
+
 }  // namespace
 
 void write_frame(Writer& writer, const Frame& frame) {
-  writer.u8(static_cast<std::uint8_t>(frame_kind(frame.index())));
-  Out out(writer);
-  std::visit([&](const auto& fields) { visit(out, fields); }, frame);
+  write_kind(writer, frame, nullptr);
+}
+
+void write_frame(SplicedBytes& bytes, const Frame& frame) {
+  Writer writer(bytes.own());
+  write_kind(writer, frame, &bytes);
 }
 
 Result<Frame> read_frame(ByteView bytes) {

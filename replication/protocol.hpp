@@ -7,6 +7,7 @@
 #include "base/wire.hpp"
 #include "config/failover_config.hpp"
 #include "journal/record.hpp"
+#include "replication/spliced_bytes.hpp"
 #include "replication/term_history.hpp"
 #include "session/tables.hpp"
 
@@ -331,6 +332,7 @@ using Frame = std::variant<Hello, Welcome, Refused, Records, Durable, Ping, Snap
 
 // Writes the body of a frame: its kind and fields, without the length and the tag.
 void write_frame(Writer& writer, const Frame& frame);
+void write_frame(SplicedBytes& bytes, const Frame& frame);  // Shares large records.
 // Parses the body of a frame. The error names the kind and the invalid field.
 Result<Frame> read_frame(ByteView bytes);
 

@@ -9,6 +9,8 @@
 #include <string>
 #include <utility>
 
+#include "tests/store/samples.hpp"
+#include <random>
 #include <asio/ssl/context.hpp>
 #include <asio/ssl/stream.hpp>
 #include <doctest/doctest.h>
@@ -186,6 +188,25 @@ TEST_CASE("two nodes with one secret and no certificates open a link that is enc
   nodes.dialler.link->send(Ping{7, true});
   REQUIRE(nodes.run_until([&] { return !nodes.acceptor.frames.empty(); }));
   CHECK(nodes.acceptor.frames == std::vector<Frame>{Ping{7, true}});
+}
+
+TEST_CASE("large and small records in any order arrive intact, and all their bytes are counted") {
+  TwoNodes nodes;
+  nodes.dialler.tls = nodes.acceptor.tls = context_of({});
+  nodes.open();
+  std::mt19937 random(1);
+  std::vector<Frame> sent;
+  while (sent.size() < 60) {
+    Records frame;
+    for (auto count = random() % 4; count > 0; --count)
+      frame.records.emplace_back(tests::noise(random(), 1 + (random() % 300'000 >> random() % 8)));
+    const Frame& last = sent.emplace_back(std::move(frame));
+    random() % 2 == 0 ? nodes.dialler.link->send(last) : nodes.dialler.link->send_now({&last, 1});
+  }
+  REQUIRE(nodes.run_until([&] { return nodes.acceptor.frames.size() == sent.size(); }));
+  CHECK((nodes.acceptor.frames == sent));
+  CHECK(nodes.dialler.link->unsent_bytes() == 0);
+  CHECK(nodes.dialler.link->sent_bytes() == nodes.acceptor.link->received_bytes());
 }
 
 TEST_CASE("without certificates another secret is refused during the handshake of TLS") {
