@@ -1,5 +1,5 @@
 // LogProgress: carries the written and synced log positions from the Committer to the core thread,
-// and avoids needless wakeups. In a pair, the local write nearly always finishes before the
+// and avoids needless wakeups. In a pair, the local write or sync usually finishes before the
 // standby's acknowledgement arrives, which wakes the core thread anyway. Owned by Runner.
 #pragma once
 
@@ -19,12 +19,12 @@ class LogProgress {
   // Publishes the last written and the last synced LSN. Returns true if the core thread must be
   // woken. One thread at a time.
   [[nodiscard]] bool report(Lsn written, Lsn flushed) {
-    const bool has_synced = flushed_.exchange(flushed) != flushed;
-    const Lsn before = written_.exchange(written);
-    return has_synced || before < awaited_;
+    const Lsn flushed_before = flushed_.exchange(flushed);
+    const Lsn written_before = written_.exchange(written);
+    return (flushed != flushed_before ? flushed_before : written_before) < awaited_;
   }
-  // Returns the written and synced positions, and requests wakeups until `awaited` is written. Core
-  // thread.
+  // Returns the written and synced positions, and requests wakeups until `awaited` is written and
+  // synced. Core thread.
   std::pair<Lsn, Lsn> take(Lsn awaited) {
     awaited_ = awaited;
     const Lsn written = written_;

@@ -106,6 +106,7 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
     record = effects_.record.seal(position_, term_, now);
     position_ = record->position;
     effects_.next_lsn = position_.lsn + 1;
+    was_window_used_ = is_gathering() && draft_since_ < window_end_ && window_end_ <= now;
     draft_since_ = Instant::never();
     const CommitWindow& window = broker_.context().policy.window;
     const Milliseconds length = syncs_ ? window.with_sync : window.without_sync;

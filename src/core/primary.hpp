@@ -49,6 +49,13 @@ class Primary {
   // may be deferred to a later record for up to 10 ms. Messages may be deferred too, with their
   // outputs, until the end of the commit window. There is no record between two pages.
   std::optional<Record> seal(Instant now, bool at_once = true);
+  // Returns whether the last seal() has left messages to wait for the end of the commit window.
+  [[nodiscard]] bool is_gathering() const { return effects_.gathered_count > 0; }
+  // Returns the end of the commit window if messages have waited for the previous one, and never
+  // otherwise. A timer for that time is unlikely to be set again.
+  [[nodiscard]] Instant expected_seal(Instant now) const {
+    return was_window_used_ && now < window_end_ ? window_end_ : Instant::never();
+  }
   // Sets whether commits currently sync the disk, which selects the commit window.
   void set_syncing(bool syncs) { syncs_ = syncs; }
   // Suspends timers and sealing, so that the peer can take over at this position. Outputs are still
@@ -106,6 +113,7 @@ class Primary {
   Instant draft_since_ = Instant::never();  // The time of the oldest deferred change.
   Instant window_end_;    // The end of the commit window after the last record with outputs.
   Lsn last_awaited_ = 0;  // See Awaited::last.
+  bool was_window_used_ = false;  // Messages have waited for the last window to end.
   bool syncs_ = true;
   bool frozen_ = false;
   bool has_dropped_changes_ = false;  // The State was changed while frozen.

@@ -96,6 +96,7 @@ void Runner::post(Closure closure, std::function<void()> otherwise) {
 }
 
 void Runner::run_events(std::uint8_t sink, std::vector<Event>& events) {
+  begin_step();
   const bool is_busy = pause_.count() > 0 || batches_.has_any();
   if (is_busy || role_->feed.switchover().is_under_way()) {
     batches_.has_mail = true;  // At once, so that later events do not overtake these.
@@ -118,9 +119,9 @@ void Runner::run(const Closure& closure) {
 void Runner::loop(Milliseconds long_step, LongStep on_long_step) {
   long_step_ = long_step;
   on_long_step_ = std::move(on_long_step);
-  for (StepTimer timer(timings_.long_step_ns); !io_.stopped(); end_step(timer)) {
+  for (step_timer_.emplace(timings_.long_step_ns); !io_.stopped(); end_step()) {
     if (pause_.count() > 0) {
-      serve_others(timer);
+      serve_others();
     } else if (!has_work()) {
       io_.run_one();
     } else if (role_ && !retired_) {
@@ -131,8 +132,8 @@ void Runner::loop(Milliseconds long_step, LongStep on_long_step) {
   }
 }
 
-void Runner::end_step(StepTimer& timer) {
-  const auto took = std::chrono::floor<Milliseconds>(timer.end_step());
+void Runner::end_step() {
+  const auto took = std::chrono::floor<Milliseconds>(step_timer_->end_step());
   if (took >= long_step_)
     on_long_step_(took, blamed_.empty() ? "network or replication traffic" : blamed_);
   blamed_.clear();
@@ -161,9 +162,9 @@ bool Runner::has_work() const {
 // One round of the io_context would not do: the link moves 256 KB in a round, and a
 // request to the witness takes several. The limit keeps the handlers from starving the slices in
 // turn.
-void Runner::serve_others(StepTimer& timer) {
+void Runner::serve_others() {
   const auto until = std::chrono::steady_clock::now() + pause_;
-  while (io_.poll_one() > 0 && std::chrono::steady_clock::now() < until) end_step(timer);
+  while (io_.poll_one() > 0 && std::chrono::steady_clock::now() < until) end_step();
   pause_ = {};
 }
 
@@ -177,6 +178,7 @@ void Runner::reject_pending() {
 
 // Events, closures and the tick each get a slice, so that none of them starves another.
 void Runner::run_slice() {
+  begin_step();
   const auto began = std::chrono::steady_clock::now();
   Primary& primary = role_->primary;
   const bool switches_over = role_->feed.switchover().is_under_way();
@@ -192,6 +194,7 @@ void Runner::run_slice() {
   blame("continuing earlier work", now);
   if (takes_events && !primary.waits_for_tables()) step_events(now);
   blame("handling a client's packet", now);
+  const bool only_events = !closures_.has_any();
   run_closures(now);
   blame("a command or a periodic check", now);
   now = clock_.now();
@@ -204,7 +207,7 @@ void Runner::run_slice() {
     now = clock_.now();
   }
   slice_ = {};
-  finish_batch(now);
+  finish_batch(now, only_events);
   blame("writing the log and the tables", now);
   const auto took = std::chrono::steady_clock::now() - began;
   if (has_work() || took >= TimeSlice::kLength)
@@ -280,12 +283,16 @@ const Connection* Runner::find_connection(ConnectionId id) const {
   return std::as_const(role_->primary.broker()).context().clients.connections.find(id);
 }
 
-void Runner::finish_batch(Instant now) {
+void Runner::take_log_progress() {
+  const auto [written, flushed] = progress_.take(role_->feed.quorum().write_awaited());
+  role_->feed.local(written, flushed);
+}
+
+void Runner::finish_batch(Instant now, bool only_events) {
   if (retired_) return;
   Primary& primary = role_->primary;
   Feed& feed = role_->feed;
-  const auto [written, flushed] = progress_.take(feed.quorum().write_awaited());
-  feed.local(written, flushed);
+  take_log_progress();
   primary.set_frozen(feed.switchover().has_offered_lead());
   primary.set_syncing(feed.quorum().syncs_commits());
   log_accepted(now);
@@ -294,16 +301,20 @@ void Runner::finish_batch(Instant now) {
       primary.seal(now, feed.comparison().wants_part() || feed.switchover().is_under_way());
   if (primary.gate().held_count() > held_before) commit_timer_.held(primary.position().lsn);
   const bool is_record_open = primary.broker().is_broadcasting();
-  feed.set_record_open(is_record_open);
-  feed.await(primary.awaited());
-  if (record) {
-    feed.append(*record, now);
-    committer_->append(std::move(*record), feed.quorum().needs_flush());
+  // A message that only joins the commit window changes nothing for the log or the standby.
+  if (!only_events || is_record_open || !primary.is_gathering() || feed.next_due() <= now) {
+    feed.set_record_open(is_record_open);
+    feed.await(primary.awaited());
+    if (record) {
+      feed.append(*record, now);
+      committer_->append(std::move(*record), feed.quorum().needs_flush());
+    }
+    if (!is_record_open) feed.send_comparison();  // The State matches the log.
+    if (feed.next_due() <= now) feed.tick(now);
+    take_log_progress();  // Commits may now depend on more of the local log.
+    role_->replicate(now);
+    commit();
   }
-  if (!is_record_open) feed.send_comparison();  // The State matches the log.
-  if (feed.next_due() <= now) feed.tick(now);
-  role_->replicate(now);
-  commit();
   if (auto changes = primary.take_tables()) committer_->write_tables(std::move(*changes));
   if (auto request = primary.take_body_request()) body_reader_->read(std::move(*request));
   for (LoginToCheck& check : primary.take_login_checks()) role_->check_login(std::move(check));
@@ -372,12 +383,14 @@ void Runner::set_timer(Instant now) {
   // An early timer costs only an idle tick, whereas rearming for each new deadline would cost a
   // system call per batch. A timer that this batch has overtaken is rearmed.
   const Instant tick_at = tick_is_due_ ? Instant::never() : role_->primary.next_due();
-  const Instant due = std::min(tick_at, role_->feed.next_due());
+  const Instant due =
+      std::min({tick_at, role_->primary.expected_seal(now), role_->feed.next_due()});
   if (due.is_never() || (due >= timer_at_ && (timer_at_ > now || due <= now))) return;
   timer_at_ = due;
   timer_.expires_after(std::max(0ms, due - now));
   timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;  // It was rearmed.
+    begin_step();
     timer_at_ = Instant::never();
     const Instant at = clock_.now();
     tick_is_due_ = role_->primary.next_due() <= at;

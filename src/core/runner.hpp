@@ -63,6 +63,10 @@ class Runner {
   // Runs the io_context and the time slices, until the io_context is stopped. Reports each step
   // that takes at least `long_step` of CPU time.
   void loop(Milliseconds long_step = Milliseconds::max(), LongStep on_long_step = {});
+  // See StepTimer::begin_step(). For handlers of the io_context that run for each message.
+  void begin_step() {
+    if (step_timer_) step_timer_->begin_step();
+  }
   // Starts serving as the primary. Call it once.
   void lead(const Config& config, Role role);
   [[nodiscard]] bool leads() const { return role_.has_value(); }
@@ -137,9 +141,9 @@ class Runner {
 
   [[nodiscard]] bool has_work() const;
   void run_slice();
-  void end_step(StepTimer& timer);
+  void end_step();
   void blame(std::string_view operation, Instant began);
-  void serve_others(StepTimer& timer);
+  void serve_others();
   void reject_pending();
   void step_events(Instant now);
   void run_closures(Instant now);
@@ -147,7 +151,9 @@ class Runner {
   void log_accepted(Instant now);  // Logs the newly accepted clients.
   [[nodiscard]] bool is_hidden(const Connection& connection) const;  // True if it is not logged.
   [[nodiscard]] const Connection* find_connection(ConnectionId id) const;  // Null if it is closed.
-  void finish_batch(Instant now);
+  // `only_events` says that nothing but clients' events has happened in this batch.
+  void finish_batch(Instant now, bool only_events = false);
+  void take_log_progress();
   void commit();
   void report_processed_events();
   void execute(Outputs&& outputs);
@@ -168,6 +174,7 @@ class Runner {
   Backlog<Posted> closures_;
   bool tick_is_due_ = false;
   TimeSlice slice_;
+  std::optional<StepTimer> step_timer_;  // Set by loop().
   Milliseconds long_step_ = Milliseconds::max();
   LongStep on_long_step_;
   std::string blamed_;  // The slow operation of this step, if any.

@@ -16,12 +16,20 @@ class StepTimer {
  public:
   explicit StepTimer(Histogram& long_step_ns) : long_step_ns_(long_step_ns) {}
 
+  // Says that the thread has slept until about now, unless the step has begun already. Without this
+  // call, a sleep looks like a long step, and costs a reading of the CPU clock.
+  void begin_step() {
+    if (!std::exchange(has_begun_, true)) began_ = std::chrono::steady_clock::now();
+  }
+
   // Call after each step. Returns the CPU time of the step, and records it if that is 2 ms or more.
-  // The value may include up to 1 ms of the steps before it, and is zero for most short steps.
+  // The value may include about 1 ms of the steps before it, and is zero for most short steps.
   Nanoseconds end_step() {
     const auto now = std::chrono::steady_clock::now();
-    if (now - read_at_ < kReadInterval) return {};
-    read_at_ = now;
+    unmeasured_ += now - std::exchange(began_, now);
+    has_begun_ = false;
+    if (unmeasured_ < kReadInterval) return {};
+    unmeasured_ = {};
     const auto before = std::exchange(used_, cpu_time());
     const Nanoseconds took = used_ - before;
     if (took >= kLongStep) long_step_ns_.observe(static_cast<std::uint64_t>(took.count()));
@@ -36,11 +44,13 @@ class StepTimer {
   }
 
  private:
-  static constexpr Milliseconds kReadInterval = 1ms;  // cpu_time() is a system call.
+  static constexpr Nanoseconds kReadInterval = 500us;  // cpu_time() is a system call.
   static constexpr Milliseconds kLongStep = 2ms;
 
   Histogram& long_step_ns_;
-  std::chrono::steady_clock::time_point read_at_ = std::chrono::steady_clock::now();
+  std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+  bool has_begun_ = false;
+  Nanoseconds unmeasured_{};  // The length of the steps since the CPU clock was read.
   Nanoseconds used_ = cpu_time();
 };
 

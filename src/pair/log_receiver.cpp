@@ -72,6 +72,7 @@ LogReceiver::~LogReceiver() {
 void LogReceiver::post(std::function<void()> work) {
   asio::post(node_.io, [this, work = std::move(work)] {
     if (stopped_) return;
+    node_.runner.begin_step();
     slice_ = {};
     work();
     if (!stopped_) drain();
@@ -90,6 +91,7 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
   PeerLink::Handlers handlers;
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
+    node_.runner.begin_step();
     standby_.note_traffic(clock_.now());
     if (pair_.peer_status().on_frame(frame, peer_, clock_.now()) ||
         pair_.bridge_probe().on_frame(frame) || pair_.forwarder().on_frame(frame, link_))
@@ -202,7 +204,7 @@ void LogReceiver::send_frames() {
     for (const Frame& frame : pair_.peer_status().frames_to_send(clock_.now())) link_->send(frame);
     for (const Frame& frame : pair_.bridge_probe().frames_to_send(true)) link_->send(frame);
   }
-  for (const Frame& frame : frames) link_->send(frame);
+  link_->send_now(frames);
 }
 
 void LogReceiver::execute(StandbyAction&& demand) {

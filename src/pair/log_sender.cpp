@@ -56,14 +56,14 @@ void LogSender::attach_link(PeerConnector::Link link, Hello&& hello) {
   PeerLink::Handlers handlers;
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
+    node_.runner.begin_step();
     if (const auto* readiness = std::get_if<Readiness>(&frame))
       feed_.set_standby_leaves(readiness->blocker.kind == Blocker::Kind::leaving);
     if (pair_.peer_status().on_frame(frame, peer_, node_.clock.now()) ||
         pair_.bridge_probe().on_frame(frame) || pair_.forwarded().on_frame(frame))
       return;
-    const auto shared = std::make_shared<Frame>(std::move(frame));
     node_.runner.run(
-        [this, shared](Primary&, Instant now) { feed_.receive(std::move(*shared), now); });
+        [this, &frame](Primary&, Instant now) { feed_.receive(std::move(frame), now); });
   };
   handlers.closed = [this](const std::string& reason, bool) {
     if (feed_.standby_leaves()) {
@@ -149,8 +149,7 @@ void LogSender::apply_quorum_change(Instant now) {
 }
 
 void LogSender::send(std::vector<Frame>&& frames) {
-  if (!link_ || !link_->is_open()) return;
-  for (const Frame& frame : frames) link_->send(frame);
+  if (link_ && link_->is_open()) link_->send_now(frames);
 }
 
 void LogSender::share_logins() {
