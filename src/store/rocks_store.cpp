@@ -67,6 +67,7 @@ void RocksStore::flush_tables() {
 // A deletion frees space only when it is flushed, and then compacted with the row that it deletes.
 // table_options() triggers that compaction for files with many deletions.
 void RocksStore::reclaim() {
+  wal_->reclaim();
   if (unflushed_bytes_ > 0) flush_tables();
 }
 

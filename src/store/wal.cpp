@@ -7,6 +7,7 @@
 #include "store/read_failure.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -29,6 +30,9 @@ constexpr std::size_t kClosingMax = 4;            // Deleted files that are stil
 constexpr std::size_t kZeroedBytes = 64U << 10U;  // The zeros that are preallocated at a time.
 // For larger syncs, such as the periodic ones of a pair, the zeros cost more than they save.
 constexpr std::uint64_t kSmallSyncBytes = 8'192;
+
+// Aligned, so that a write of whole pages cannot be interrupted within one of them.
+alignas(kWalPageBytes) constexpr std::array<char, kZeroedBytes> kZeros{};
 
 void ensure_done(bool done) {
   if (!done) exit_on_disk_failure(std::strerror(errno));
@@ -64,8 +68,9 @@ std::string unreadable_record(const std::string& path, Lsn lsn, const WalSegment
 
 // Failures are harmless here: the next open() removes the zeros and accepts an older log-end.
 Wal::~Wal() {
-  if (newest_ && zeroed_end_ > segments_.back().size)
+  if (newest_ && std::max(zeroed_end_, stale_end_) > segments_.back().size)
     std::ignore = ::ftruncate(newest_->number(), static_cast<off_t>(segments_.back().size));
+  if (newest_ && stale_end_ > 0) ::fdatasync(newest_->number());  // For a downgrade.
   if (end_file_ && write_end()) ::fdatasync(end_file_.number());
 }
 
@@ -81,9 +86,8 @@ Result<void> Wal::damage_found(const std::string& message) const {
 
 // ---------------------------------------------------------------- writing
 
-void Wal::append(std::span<const Record> records) {
-  if (records.empty()) return;
-  const Lsn first = records.front().position.lsn;
+// Makes sure that the newest segment can take the record `first`.
+void Wal::prepare_append(Lsn first) {
   check_newest();
   if (last_lsn() == 0) {
     const std::scoped_lock names(names_mutex_);
@@ -97,20 +101,29 @@ void Wal::append(std::span<const Record> records) {
     const std::scoped_lock names(names_mutex_);
     begin_segment(first);
   }
+}
+
+void Wal::append(std::span<const Record> records) {
+  if (records.empty()) return;
+  const Lsn first = records.front().position.lsn;
+  prepare_append(first);
   const std::uint64_t salt = segments_.back().salt;
-  const std::uint64_t offset = segments_.back().size;
+  const std::uint64_t old_size = segments_.back().size;
+  const std::size_t padded = padding_.empty() ? 0 : rest_of_page(old_size);  // Already written.
+  const std::uint64_t offset = old_size + padded;
 
   constexpr std::size_t kHeaderBytes = 32;  // More than any header needs.
   headers_.clear();
   headers_.reserve((records.size() + 1) * kHeaderBytes);  // The parts point into it.
   std::vector<iovec> parts;
-  parts.reserve(2 * records.size() + 1);
+  parts.reserve(2 * records.size() + 3);
   std::uint64_t bytes = 0;
   const auto add_part = [&](const char* begin, std::size_t size) {
     parts.push_back({const_cast<char*>(begin), size});
     bytes += size;
   };
-  put_group_header(headers_, salt, offset, first, synced_lsn());
+  if (padded < padding_.size()) add_part(padding_.data() + padded, padding_.size() - padded);
+  put_group_header(headers_, salt, offset + bytes, first, synced_lsn());
   add_part(headers_.data(), headers_.size());
   Lsn next = first;
   for (const Record& record : records) {
@@ -119,16 +132,25 @@ void Wal::append(std::span<const Record> records) {
     put_record_header(headers_, salt, offset + bytes, next, record.bytes);
     add_part(headers_.data() + begin, headers_.size() - begin);
     add_part(record.bytes.text().data(), record.bytes.size());
-    sizes_.add(++next, record.bytes.size());
+    sizes_.add(next + 1, record.bytes.size() + (next == first ? padding_.size() : 0));
+    ++next;
   }
+  const std::uint64_t end = offset + bytes;
+  const bool is_small = std::max(bytes, last_sync_bytes_.load()) <= kSmallSyncBytes;
+  std::string padding =
+      is_small && synced_lsn() + 1 == first ? padding_after(end, bytes, next) : "";
+  if (!padding.empty()) add_part(padding.data(), rest_of_page(end));
+  zero_stale_pages(end);
   write_all(std::move(parts), offset);
-  if (std::max(bytes, last_sync_bytes_.load()) <= kSmallSyncBytes) zero_ahead(offset + bytes);
+  padding_ = std::move(padding);
+  if (is_small && end >= stale_end_) zero_ahead(end);
   {
     const std::scoped_lock lock(mutex_);
     SegmentFile& newest = segments_.back();
     const std::uint64_t marked = newest.marks.empty() ? 0 : newest.marks.back().offset;
     if (newest.size - marked >= kMarkEveryBytes) newest.marks.push_back({first, newest.size});
-    newest.size += bytes;
+    newest.size = end;
+    if (is_small) newest.small_bytes += bytes;
   }
   appended_bytes_ += bytes;
   publish(next - 1);
@@ -139,12 +161,31 @@ void Wal::append(std::span<const Record> records) {
 // takes a second disk write or a commit of the file system's journal. So small groups overwrite
 // zeros, as in PostgreSQL's WAL.
 void Wal::zero_ahead(std::uint64_t end) {
-  static const std::string kZeros(kZeroedBytes, '\0');
   if (end < zeroed_end_ || end >= options_.segment_bytes) return;
   const std::size_t size = std::min<std::uint64_t>(kZeros.size(), options_.segment_bytes - end);
   zeroed_end_ = end + size;
   // A failure is harmless, because the zeros only save time.
   std::ignore = ::pwrite(newest_->number(), kZeros.data(), size, static_cast<off_t>(end));
+}
+
+// Clears the pages of a recycled segment that a write up to `end` touches, so that no sector mixes
+// old and new bytes. The disk gets each page only once, with the records.
+void Wal::zero_stale_pages(std::uint64_t end) {
+  for (end = std::min(end + rest_of_page(end), stale_end_); zeroed_end_ < end;) {
+    const std::size_t size = std::min<std::uint64_t>(kZeros.size(), end - zeroed_end_);
+    write_all({{const_cast<char*>(kZeros.data()), size}}, zeroed_end_);
+    zeroed_end_ += size;
+  }
+}
+
+// Returns empty groups that reach the next page, if another group of `bytes` at `offset` would make
+// its sync write this page again. That pays only in a recycled segment, where space costs no zeros.
+std::string Wal::padding_after(std::uint64_t offset, std::uint64_t bytes, Lsn next) const {
+  const std::uint64_t room = rest_of_page(offset);
+  std::string groups;
+  while (room < bytes && offset + room < stale_end_ && groups.size() < room)
+    put_group_header(groups, segments_.back().salt, offset + groups.size(), next, synced_lsn());
+  return groups;
 }
 
 void Wal::write_all(std::vector<iovec> parts, std::uint64_t offset) {
@@ -199,11 +240,11 @@ void Wal::trim(Lsn before) {
   if (before <= first_lsn()) return;
   const std::scoped_lock names(names_mutex_);
   first_lsn_ = before;  // Set first, so that readers do not report a deleted file as damage.
-  std::vector<std::string> ended;
+  std::vector<SegmentFile> ended;
   {
     const std::scoped_lock lock(mutex_);
     while (held_.use_count() == 1 && segments_.size() > 1 && segments_[1].first <= before) {
-      ended.push_back(path_of(segments_.front().first));
+      ended.push_back(std::move(segments_.front()));
       segments_.erase(segments_.begin());
     }
   }
@@ -214,9 +255,11 @@ void Wal::trim(Lsn before) {
 
 // The kernel frees the pages and blocks of a file at its last close(). That takes milliseconds, so
 // another thread does it while commits continue. The names are removed at once, oldest first.
-void Wal::delete_segments(const std::vector<std::string>& paths) {
+void Wal::delete_segments(const std::vector<SegmentFile>& ended) {
   std::vector<Descriptor> open;
-  for (const std::string& path : paths) {
+  for (const SegmentFile& file : ended) {
+    const std::string path = path_of(file.first);
+    if (file.small_bytes >= file.size / 2 && !file.is_copied && spares_.add(path)) continue;
     if (open.size() < kClosingMax) open.push_back(Descriptor::open(path, O_RDONLY));
     ::unlink(path.c_str());
   }
@@ -259,20 +302,29 @@ void Wal::begin_segment(Lsn first) {
   const bool replaces = !segments_.empty() && segments_.back().first == first;
   const std::size_t older = segments_.size() - (replaces ? 1 : 0);
   const WalSegmentHeader header{new_salt(), older > 0 ? segments_[older - 1].salt : kNoSalt};
-  ensure_stored(replace_file(path_of(first), wal_segment_header(first, header)));
+  const std::string head = wal_segment_header(first, header);
+  const bool is_full = newest_ && segments_.back().size >= options_.segment_bytes;
+  const std::uint64_t recycled_bytes = is_full ? spares_.take(path_of(first), head) : 0;
+  if (recycled_bytes == 0) {
+    ensure_stored(replace_file(path_of(first), head));
+    ::unlink(spares_.sums_path().c_str());
+  }
   {
     const std::scoped_lock lock(mutex_);
     segments_.resize(older);
     segments_.push_back({first, kWalHeaderBytes, header.salt, {}});
   }
   open_newest();
+  stale_end_ = recycled_bytes;
+  zeroed_end_ = std::min(stale_end_, kWalPageBytes);
 }
 
 void Wal::open_newest() {
   newest_path_ = path_of(segments_.back().first);
   const auto file = std::make_shared<Descriptor>(ensure_open(newest_path_, O_WRONLY));
   newest_id_ = file_id(*file);
-  zeroed_end_ = 0;
+  zeroed_end_ = stale_end_ = 0;
+  padding_.clear();
   const std::scoped_lock lock(mutex_, end_mutex_);
   newest_ = file;
   newest_salt_ = segments_.back().salt;
@@ -347,7 +399,10 @@ Result<void> Wal::copy_to(const std::string& directory) const {
   WalEnd end;
   {
     const std::scoped_lock lock(mutex_);
-    for (const SegmentFile& file : segments_) paths.push_back(path_of(file.first));
+    for (const SegmentFile& file : segments_) {
+      paths.push_back(path_of(file.first));
+      file.is_copied = true;
+    }
     if (!segments_.empty()) {
       newest_size = segments_.back().size;
       end.written = end.synced = last_lsn();
@@ -406,7 +461,7 @@ Result<bool> Wal::read_segment_from(Lsn& next, Lsn end, const Visit& visit) cons
   // A scrub must find a damaged header too. With `skipped`, open() has reported it.
   const bool at_start = next == place.begin.lsn && place.begin.offset == kWalHeaderBytes;
   if (at_start && !options_.skipped && !reader.header(next).value_or(std::nullopt) &&
-      reader.error() == 0)
+      reader.error() == 0 && next >= first_lsn())
     return damage_found(fmt::format("the header of {} is damaged", path)).map([] { return true; });
   while (next < stop) {
     const auto bytes = reader.next();
@@ -421,7 +476,7 @@ Result<bool> Wal::read_segment_from(Lsn& next, Lsn end, const Visit& visit) cons
     next = lsn + 1;
     if (!visit(lsn, *bytes)) return false;
   }
-  if (next < first_lsn()) return true;  // The file was deleted meanwhile.
+  if (next < first_lsn()) return true;  // The file was deleted or recycled meanwhile.
   const bool lacks = next < stop && next <= last_lsn();
   if (lacks && reader.error() != 0 && !is_disk_damage(reader.error()))
     return failure(unreadable_record(path, next, reader), Error::Cause::system);

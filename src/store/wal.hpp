@@ -20,6 +20,7 @@
 #include "store/wal_end.hpp"
 #include "store/wal_segment.hpp"
 #include "store/wal_sizes.hpp"
+#include "store/wal_spares.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -51,6 +52,7 @@ class Wal {
     bool read_only = false;  // If set, open() changes no file.
     std::uint64_t boot = this_boot();
     ReadAt read_at = ::pread;
+    std::launch spare_launch = std::launch::async | std::launch::deferred;  // See WalSpares.
   };
   // Opens the log, and removes an interrupted write from its end. Changes no file if it finds
   // damage, which includes read errors and missing files. A segment of another format and an error
@@ -68,8 +70,10 @@ class Wal {
   // Calls `visit` with each record from `from` on, until it returns false. Fails if a record has
   // been trimmed or is unreadable.
   Result<void> read(Lsn from, const Visit& visit) const;
-  // Removes all records before `before`, and deletes the segments that have no others.
+  // Removes all records before `before`, and deletes or recycles the segments that have no others.
   void trim(Lsn before);
+  // Deletes the segments that wait to be recycled. Any thread.
+  void reclaim() const { spares_.remove_files(); }
   // Removes all records from `from` on, even if it returns an error. The error means that a part of
   // the remaining log is unreadable.
   Result<void> cut(Lsn from);
@@ -107,6 +111,8 @@ class Wal {
     std::uint64_t size = 0;
     std::uint64_t salt = kNoSalt;
     std::vector<Mark> marks;
+    std::uint64_t small_bytes = 0;   // The part of `size` that this run has written in small syncs.
+    mutable bool is_copied = false;  // A backup may be reading the file.
   };
   struct Place {  // The position at which to start reading a segment.
     WalSegmentReader::Place begin;
@@ -116,6 +122,7 @@ class Wal {
   explicit Wal(Options options) : options_(std::move(options)) {}
   void find_segments(Findings& findings);
   std::optional<WalEnd> read_end(Findings& findings) const;
+  std::string read_stale_sums(Findings& findings) const;
   void read_headers(const std::optional<WalEnd>& end, Findings& findings);
   Lsn scan_newest(Lsn required, Findings& findings);
   static std::string missing_records(Lsn first, Lsn end);
@@ -127,25 +134,32 @@ class Wal {
   // Visits the records of one segment from `next` on, and advances `next`. Returns false if the
   // visitor has stopped.
   Result<bool> read_segment_from(Lsn& next, Lsn end, const Visit& visit) const;
+  void prepare_append(Lsn first);
   void begin_segment(Lsn first);
   void open_newest();
   void check_newest() const;
   void open_end();
   bool write_end(Lsn limit = UINT64_MAX);
   void drop_newest();
-  void delete_segments(const std::vector<std::string>& paths);
+  void delete_segments(const std::vector<SegmentFile>& ended);
   Result<void> shorten_newest(Lsn from);
   void write_all(std::vector<iovec> parts, std::uint64_t offset);
   void zero_ahead(std::uint64_t end);
+  void zero_stale_pages(std::uint64_t end);
+  [[nodiscard]] std::string padding_after(std::uint64_t offset, std::uint64_t bytes,
+                                          Lsn next) const;
   void publish(Lsn last);
 
   const Options options_;
   const std::shared_ptr<const int> held_ = std::make_shared<const int>(0);
   std::string headers_;           // The buffer for the headers of one append().
   std::uint64_t zeroed_end_ = 0;  // The end of the preallocated zeros in the newest segment.
+  std::uint64_t stale_end_ = 0;   // The end of its old content, if it is recycled.
+  std::string padding_;           // The empty groups after its last record; see padding_after().
   std::uint64_t torn_bytes_ = 0;
   bool lacks_tail_ = false;
   WalSizes sizes_;
+  WalSpares spares_{options_.directory, options_.segment_bytes, options_.spare_launch};
   std::future<void> closing_;  // See delete_segments().
 
   mutable std::mutex mutex_;                  // Guards the next two.

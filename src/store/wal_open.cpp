@@ -12,7 +12,6 @@
 #include <filesystem>
 #include <string_view>
 #include <system_error>
-#include <tuple>
 #include <utility>
 
 #include <fcntl.h>
@@ -69,9 +68,11 @@ Result<std::unique_ptr<Wal>> Wal::open(Options options) {
   const std::string path = log->path_of(newest.first);
   if (::truncate(path.c_str(), static_cast<off_t>(newest.size)) != 0)
     return file_failure(path, "written");
+  log->spares_.remove_files();
   log->open_newest();
   if (end) log->open_end();
   log->sync();
+  ::unlink(log->spares_.sums_path().c_str());  // The stale end is gone.
   return log;
 }
 
@@ -112,6 +113,14 @@ std::optional<WalEnd> Wal::read_end(Findings& findings) const {
   const std::optional<WalEnd> end = decode_wal_end(bytes);
   if (!end && error == 0) findings.damage.push_back(path + " is damaged");
   return end;
+}
+
+// If the file is lost or damaged, the stale end of a recycled segment is reported as damage.
+std::string Wal::read_stale_sums(Findings& findings) const {
+  const std::string path = spares_.sums_path();
+  const auto file = Descriptor::open(path, O_RDONLY);
+  if (!file && !is_disk_damage(errno)) findings.add_error(path, errno);
+  return file ? file.read_all(SIZE_MAX).value_or("") : "";
 }
 
 // Goes from the newest file to the oldest, because each salt has a copy in the following file.
@@ -156,9 +165,11 @@ Lsn Wal::scan_newest(Lsn required, Findings& findings) {
   SegmentFile& newest = segments_.back();
   const Place place = place_of(newest.first);
   WalSegmentReader reader(place.begin, options_.read_at);
+  reader.set_stale_sectors(read_stale_sums(findings));
   Mark end{newest.first, place.begin.offset};  // After the last valid record.
   std::optional<Mark> invalid;                 // The first invalid data.
   bool torn = true;
+  bool is_padding = false;
   while (true) {
     if (const auto record = reader.next()) {
       const std::uint64_t marked = newest.marks.empty() ? 0 : newest.marks.back().offset;
@@ -169,7 +180,11 @@ Lsn Wal::scan_newest(Lsn required, Findings& findings) {
       continue;
     }
     if (!reader.at_invalid_data()) break;
-    if (!invalid) std::tie(invalid, torn) = std::pair(end, reader.looks_torn());
+    if (!invalid) {
+      invalid = end;
+      torn = reader.looks_torn();
+      is_padding = torn && reader.ends_with_padding();
+    }
     if (!reader.skip_invalid_data()) break;
   }
   required = std::max(required, reader.synced());
@@ -177,7 +192,7 @@ Lsn Wal::scan_newest(Lsn required, Findings& findings) {
     end = *invalid;
     invalid.reset();
   }
-  const std::uint64_t torn_bytes = invalid ? 0 : reader.data_bytes_from(end.offset);
+  const std::uint64_t torn_bytes = invalid || is_padding ? 0 : reader.data_bytes_from(end.offset);
   const std::string& path = place.begin.path;
   findings.add_error(path, reader.error());
   // If only zeros follow, the next message says what is missing.

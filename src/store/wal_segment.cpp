@@ -18,7 +18,6 @@ constexpr std::uint64_t kGroupHeaderBytes = 24;
 constexpr std::uint64_t kRecordHeaderBytes = 8;
 constexpr std::uint64_t kSegmentReadBytes = 256U << 10U;
 constexpr std::uint64_t kBlockBytes = 4'096;  // The unit in which reads fail.
-constexpr std::uint64_t kSectorBytes = 512;   // The smallest unit that a disk writes atomically.
 constexpr char kUnreadableByte = '\x55';      // Not zero: an unreadable block must not look torn.
 
 std::uint32_t salted_checksum(ByteView bytes, std::uint64_t salt, std::uint64_t offset, Lsn lsn) {
@@ -55,6 +54,13 @@ void put_record_header(std::string& out, std::uint64_t salt, std::uint64_t offse
   Writer writer(out);
   writer.u32(static_cast<std::uint32_t>(bytes.size()));
   writer.u32(salted_checksum(bytes, salt, offset, lsn));
+}
+
+std::string stale_sector_sums(ByteView sectors) {
+  std::string sums;
+  for (std::size_t at = 0; at < sectors.size(); at += kSectorBytes)
+    Writer(sums).u32(static_cast<std::uint32_t>(checksum(sectors.substr(at, kSectorBytes))));
+  return sums;
 }
 
 // File systems report their own failed checksums as EBADMSG or EUCLEAN.
@@ -114,16 +120,17 @@ std::optional<ByteView> WalSegmentReader::next() {
 // An interrupted write leaves zeros from some byte of the item to the end of a sector. That byte is
 // the first of the item or of a sector, or the write stopped there and nothing follows.
 bool WalSegmentReader::looks_torn() {
-  const auto zeros_from = [this](std::uint64_t offset) {
-    return peek(offset, kSectorBytes - offset % kSectorBytes).find_first_not_of('\0') ==
-           ByteView::npos;
-  };
   const std::uint64_t begin = invalid_at_.value_or(end_);
   const std::uint64_t end = end_of_item(begin);
   if (end > end_) return true;
   for (std::uint64_t at = begin; at < end; at += kSectorBytes - at % kSectorBytes)
-    if (zeros_from(at)) return true;
+    if (data_bytes_in_sector(at) == 0) return true;
   return data_bytes_from(end - 1) == 0;
+}
+
+bool WalSegmentReader::ends_with_padding() {
+  const std::uint64_t begin = invalid_at_.value_or(end_);
+  return rest_of_page(begin) < kGroupHeaderBytes && data_bytes_from(begin) <= rest_of_page(begin);
 }
 
 // First assumes that only the item itself is invalid, then searches for a group.
@@ -159,11 +166,21 @@ bool WalSegmentReader::skip_invalid_data() {
 
 std::uint64_t WalSegmentReader::data_bytes_from(std::uint64_t offset) {
   std::uint64_t bytes = 0;
-  for (std::uint64_t at = offset; at < end_; at += kBlockBytes) {
-    const std::size_t last = peek(at, kBlockBytes).find_last_not_of('\0');
-    if (last != ByteView::npos) bytes = at + last + 1 - offset;
-  }
+  for (std::uint64_t at = offset; at < end_; at += kSectorBytes - at % kSectorBytes)
+    if (const std::size_t size = data_bytes_in_sector(at); size > 0) bytes = at + size - offset;
   return bytes;
+}
+
+// Returns data_bytes_from(offset), but looks no further than the end of the sector.
+std::size_t WalSegmentReader::data_bytes_in_sector(std::uint64_t offset) {
+  const std::size_t skipped = offset % kSectorBytes;
+  const ByteView sector = peek(offset - skipped, kSectorBytes);
+  const std::size_t sum_at = offset / kSectorBytes * sizeof(std::uint32_t);
+  if (sum_at < stale_sums_.size() &&
+      ByteView(stale_sums_).substr(sum_at).starts_with(stale_sector_sums(sector)))
+    return 0;
+  const std::size_t last = sector.find_last_not_of('\0');
+  return last == ByteView::npos || last < skipped ? 0 : last + 1 - skipped;
 }
 
 bool WalSegmentReader::read_group(std::uint64_t offset, Lsn& first, Lsn& synced) {

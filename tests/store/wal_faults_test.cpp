@@ -30,12 +30,12 @@ constexpr std::size_t kBlock = 4'096;
 
 class LogTrial {
  public:
-  explicit LogTrial(std::uint64_t seed) : random_(seed) {}
+  explicit LogTrial(std::uint64_t seed) : random_(seed), trims_(seed % 2 == 0) {}
 
   void run() {
     for (int round = 0; round < 4; ++round) {
       start();
-      for (std::uint64_t steps = below(25); steps > 0; --steps) step();
+      for (std::uint64_t steps = below(trims_ ? 80 : 25); steps > 0; --steps) step();
       const Image image = stop();
       for (int i = 0; i < 3; ++i) check_fault(image);
       put(image);
@@ -48,7 +48,7 @@ class LogTrial {
   [[nodiscard]] Image image() const { return tests::files_in(directory_.path()); }
 
   [[nodiscard]] Wal::Options options() const {
-    return {directory_.path(), nullptr, 12'000, false, boot_};
+    return {directory_.path(), nullptr, 13'000, false, boot_, ::pread, std::launch::deferred};
   }
 
   void put(const Image& files) const {
@@ -64,10 +64,10 @@ class LogTrial {
     const auto read = log.read(log.first_lsn(), [&](Lsn lsn, ByteView bytes) {
       REQUIRE(lsn <= records_.size());
       REQUIRE((bytes == records_[lsn - 1]));
-      if (lsn <= promised) ++found;
+      if (lsn > trimmed_ && lsn <= promised) ++found;
       return true;
     });
-    return read ? std::optional(promised - found) : std::nullopt;
+    return read ? std::optional(promised - std::min(promised, trimmed_) - found) : std::nullopt;
   }
 
   void start() {
@@ -90,7 +90,21 @@ class LogTrial {
       records_.push_back(bytes);
       group.push_back(tests::record_of(records_.size(), bytes));
     }
+    const Image before = trims_ ? image() : Image();
     log_->append(group);
+    if (trims_) note_recycling(before, image());
+  }
+
+  // Until its first sync, a recycled segment has its old content on the disk, behind a new header.
+  void note_recycling(const Image& before, const Image& after) {
+    if (!after.contains(kWalSectorsFile)) return;
+    const auto& [newest, bytes] = *after.rbegin();
+    for (const auto& [name, old] : before) {
+      if (!name.starts_with("log-spare") || after.contains(name)) continue;
+      std::string& durable = durable_[newest] = bytes.substr(0, kWalHeaderBytes);
+      durable.resize(kBlock);
+      durable += old.substr(kBlock, 2 * kBlock);
+    }
   }
 
   void sync() {
@@ -101,9 +115,14 @@ class LogTrial {
 
   void step() {
     append();
-    if (below(3) == 0) sync();
-    if (below(20) != 0) return;
-    records_.resize(records_.size() - 1 - below(std::min<std::size_t>(records_.size() - 1, 30)));
+    if (below(3) <= (trims_ ? 1 : 0)) sync();
+    if (trims_ && below(5) == 0) {
+      log_->trim(log_->synced_lsn());
+      trimmed_ = std::max(trimmed_, log_->first_lsn() - 1);
+    }
+    const std::size_t kept = records_.size() - trimmed_;
+    if (below(20) != 0 || kept < 2) return;
+    records_.resize(records_.size() - 1 - below(std::min<std::size_t>(kept - 1, 30)));
     REQUIRE(log_->cut(records_.size() + 1));
     ends_.clear();
     sync();
@@ -135,7 +154,10 @@ class LogTrial {
     append();
     const auto [name, whole] = *image().rbegin();
     if (!files.contains(name)) return;
-    const std::string prefix = whole.substr(0, below(whole.size() + 1));
+    std::string prefix = whole.substr(0, below(whole.size() + 1));
+    // A page of a recycled segment is cleared before it is written.
+    if (trims_ && !files[name].starts_with(prefix))
+      prefix.resize(std::min((prefix.size() + kBlock - 1) / kBlock * kBlock, whole.size()));
     files[name].replace(0, prefix.size(), prefix);
   }
 
@@ -184,7 +206,8 @@ class LogTrial {
     if (kind == 2) bytes.replace(block, block_size, tests::noise(at, block_size));
     if (kind == 3) bytes.resize(at);
     // A missing oldest file looks like a trim; recover() compares the log with the tables.
-    if (kind == 4 && (pick != 1 || files.size() == 2)) files.erase(victim);
+    const bool is_oldest = victim == files.lower_bound("records-");
+    if (kind == 4 && (!is_oldest || pick + 1 == files.size())) files.erase(victim);
     if (kind == 5) {
       how.read_at = bad_block(victim->first, block);
       promised = promised_;
@@ -204,6 +227,8 @@ class LogTrial {
   }
 
   std::mt19937_64 random_;
+  const bool trims_;  // Whether the log is trimmed, and so recycles its segments.
+  Lsn trimmed_ = 0;   // The last record that is trimmed.
   const tests::TempDirectory directory_;
   std::unique_ptr<Wal> log_;
   std::uint64_t boot_ = 1;

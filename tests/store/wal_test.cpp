@@ -77,7 +77,7 @@ bool holds(const Wal& log, Lsn first, Lsn last) {
 std::vector<fs::path> files_of(const std::string& directory) {
   std::vector<fs::path> files;
   for (const auto& entry : fs::directory_iterator(directory))
-    if (entry.path().filename() != kWalEndFile) files.push_back(entry.path());
+    if (entry.path().filename().string().starts_with("records-")) files.push_back(entry.path());
   std::sort(files.begin(), files.end());
   return files;
 }

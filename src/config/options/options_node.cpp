@@ -194,7 +194,7 @@ constexpr ConfigOption kNodeOptions[] = {
     {"store.log_keep_bytes", [](Config& c) -> ConfigField { return &c.store.log_keep_bytes; },
      size(kMega, kKilo* kGiga), kAfterRestart,
      "The amount of old WAL that is kept for 'tandemqctl explain' after nothing else needs it. "
-     "This is also the size of a WAL segment, up to 64M. The WAL can exceed this amount by two "
+     "This is also the size of a WAL segment, up to 64M. The WAL can exceed this amount by three "
      "segments. Unless you set it, it is at most 1/64 of the disk."},
     {"store.low_bytes", [](Config& c) -> ConfigField { return &c.store.low_bytes; },
      size(0, kKilo* kGiga), kAfterRestart,

@@ -186,6 +186,8 @@ class Faults:
             for path in sorted(store.glob(pattern), reverse=True):
                 with contextlib.suppress(FileNotFoundError), open(path, "r+b", 0) as file:
                     content = file.read().rstrip(b"\0")
+                    if path.name.startswith("records-") and (store / "log-sectors").exists():
+                        content = content[:4096].rstrip(b"\0")  # Later pages may be stale.
                     if (offset := len(content) // 2) > 4 * DAMAGE_BYTES:
                         wrong = bytes(byte ^ 0xFF for byte in content[offset:][:DAMAGE_BYTES])
                         os.pwrite(file.fileno(), wrong, offset)
