@@ -15,8 +15,10 @@ namespace {
 // client that sends without reading its responses, so such a client would outrun the standby until
 // it counts as lost.
 constexpr std::uint64_t kLagBytesMax = 4U << 20U;
-// A standby that is busy with pages may keep a commit waiting for this many timeouts.
+// A standby that is busy with pages may keep a commit waiting for this many timeouts, and for
+// longer if there are many sessions. A round of the tables takes about 10 µs for each of them.
 constexpr int kBusyTimeouts = 5;
+constexpr std::size_t kBusySessionsPerMs = 20;
 // The confirmed records that stay in memory for a standby that keeps up.
 constexpr std::uint64_t kInSyncRecentBytes = 64U << 10U;
 
@@ -187,7 +189,8 @@ void Feed::set_due(Instant now) {
 // applying a large record or collecting a round of its tables, and neither link nor disk is stuck.
 Instant Feed::silent_since() const {
   const Instant waiting_since = std::max(quorum_.waiting_since(), disk_prompt_since_);
-  const Instant excused_until = waiting_since + (kBusyTimeouts - 1) * config_.timeout;
+  const Instant excused_until = waiting_since + (kBusyTimeouts - 1) * config_.timeout +
+                                Milliseconds(state_.session_count() / kBusySessionsPerMs);
   return std::min(link_.last_frame_at(), std::clamp(busy_at_, waiting_since, excused_until));
 }
 

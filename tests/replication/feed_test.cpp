@@ -340,9 +340,11 @@ TEST_CASE("what the status says of a standby that streams") {
 
 TEST_CASE("a standby that is busy with pages gets five time-outs, but its disk gets only one") {
   // Returns when the standby is lost. It answers each ping, and takes the record at `taken_after`.
-  const auto lost_after = [](Milliseconds taken_after) {
+  const auto lost_after = [](Milliseconds taken_after, std::uint32_t sessions = 0) {
     FeedLab lab;
     lab.pair();
+    for (std::uint32_t id = 1; id <= sessions; ++id)
+      lab.log.state.apply(SessionOpened{SessionId{id}, std::to_string(id), "", 60, lab.now, true});
     const Lsn before = lab.log.end().lsn;
     const Instant began = lab.now;
     lab.append();
@@ -360,4 +362,6 @@ TEST_CASE("a standby that is busy with pages gets five time-outs, but its disk g
     CHECK(lost_after(busy) <= expected);
     CHECK(lost_after(busy) >= expected - 500ms);  // The distance between two pings, at most.
   }
+  CHECK(lost_after(60s, 20'000) == 11s);  // Its work grows with the number of sessions.
+  CHECK(lost_after(0s, 20'000) <= 2s);
 }
