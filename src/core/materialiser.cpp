@@ -17,10 +17,12 @@ constexpr std::size_t kSessionsPerRoundTime = 1'000;
 constexpr Milliseconds kRoundDelayMax = 60s;
 // While queues grow, rounds follow each other closely. They are kept to about half a millisecond.
 // A round writes the last block of each queue again, so it waits for half a block per session,
-// unless a start would need more than a second to replay those deliveries.
+// unless a start would need more than a second to replay those deliveries, and longer than to load
+// their sessions.
 constexpr std::size_t kGrowthMin = 2'048;
 constexpr std::size_t kGrowthPerSession = 32;
 constexpr std::size_t kGrowthMax = 2'000'000;
+constexpr std::size_t kGrowthPerSessionMin = 16;
 // A round begins at these amounts of long-lived data, so that it blocks the core for only a few
 // milliseconds. Single rows are subscriptions, wills and blocks of retained ids.
 constexpr std::size_t kSingleRowsMax = 4'096;
@@ -38,7 +40,9 @@ constexpr std::size_t kBehindFactor = 8;
 
 // Returns the number of deliveries for which a round is worth its rows.
 std::size_t round_deliveries(const TableMarks& marks, std::size_t at_least) {
-  return std::clamp(kGrowthPerSession * marks.sessions.size(), at_least, kGrowthMax);
+  const std::size_t sessions = marks.sessions.size();
+  return std::clamp(kGrowthPerSession * sessions, at_least,
+                    std::max(kGrowthMax, kGrowthPerSessionMin * sessions));
 }
 
 }  // namespace
