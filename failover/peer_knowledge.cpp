@@ -24,7 +24,10 @@ void PeerKnowledge::on_response(const Welcome& welcome) {
 void PeerKnowledge::on_response(const Refused& refused) {
   if (term != refused.term)
     damaged = has_yielded = false;  // An operator may have promoted the peer.
-  end = refused.end;
+  // A Hello may have overtaken this response, and the peer may lead because of our answer to it.
+  // Only the next response shows whether the peer's log has really become shorter.
+  const bool may_be_stale = end && term == refused.term && is_ahead(*end, refused.end);
+  end = may_be_stale ? std::nullopt : std::optional(refused.end);
   term = refused.term;
   tried = true;
 }

@@ -105,6 +105,20 @@ TEST_CASE("a standby takes over from a primary that dies right after it has said
   CHECK(node.role() == Role::promoting);
 }
 
+TEST_CASE("a response that the peer's Hello has overtaken does not let the last primary lead") {
+  Node node(Was::primary, false);
+  const Refused response{Refused::Why::not_primary, kTerm, node.view.end, ""};
+  Hello
+      hello;  // After its response, the peer has received one more record of this node's last run.
+  hello.term_seen = kTerm;
+  hello.end = {kTerm, node.view.end.lsn + 1, 0};
+  REQUIRE(node.controller.on_hello("a", hello));
+  node.controller.on_response(response);
+  CHECK(node.role() == Role::reconciling);
+  node.controller.on_response(response);  // The peer has lost that record in a power failure.
+  CHECK(node.role() == Role::promoting);
+}
+
 TEST_CASE("a calm standby polls rarely, and takes over no later for that") {
   for (Milliseconds phase = 0ms; phase < PairController::kCalmPollInterval; phase += 7ms) {
     Node node;
