@@ -15,6 +15,7 @@ from support.pair import as_shipped
 from support.paths import CTL
 from support.scale import scaled, seed
 from support.sessions import keep
+from support.wait import TIMEOUT_S
 
 pytestmark = pytest.mark.scaled
 SESSIONS, BROADCASTS, FAILOVERS = scaled((5_000, 20, 2), (50_000, 200, 10))
@@ -91,6 +92,23 @@ def test_pipelined_broadcasts_are_committed_one_by_one(pair):
         for number in range(10):
             sender.expect(wire.PUBACK, packet_id=number + 1)
     assert one.primary.status()["lsn"] >= before + 10
+
+
+def test_status_does_not_wait_for_the_end_of_a_broadcast(pair):
+    one, sessions = pair(mode="flushed"), 50_000  # A broadcast to them takes several time slices.
+    import_sessions(one.primary, sessions, qos=1)
+
+    def sees_half_a_broadcast():
+        before = queued = one.primary.status()["queued"]
+        sender.send(wire.publish(TOPIC, b"x", qos=1))
+        deadline = time.monotonic() + TIMEOUT_S
+        while queued == before and time.monotonic() < deadline:
+            queued = one.primary.status()["queued"]
+        sender.expect(wire.PUBACK)
+        return queued % sessions != 0
+
+    with one.connected() as sender:
+        assert any(sees_half_a_broadcast() for _ in range(200))
 
 
 def test_switchovers_during_broadcasts_lose_and_double_nothing(pair):

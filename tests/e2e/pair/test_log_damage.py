@@ -1,8 +1,11 @@
 """A start distinguishes an interrupted write at the end of the log from damage."""
 
+import random
+
 import pytest
 
 from support.ctl import TIMEOUT_S, Ctl
+from support.wait import wait_until
 
 
 def log_files(one):
@@ -70,3 +73,24 @@ def test_a_repair_leaves_a_log_of_a_newer_format_alone(one):
     path.write_bytes(original)
     one.start()
     assert queued(one) == ["first", "second", "third"]
+
+
+@pytest.mark.once
+@pytest.mark.parametrize("stop", ["stop", "kill"])
+def test_the_stale_end_of_a_recycled_segment_is_no_damage(daemon, stop):
+    broker, generator, sent = daemon("--store.log_keep_bytes=1M"), random.Random(1), []
+
+    def writes_a_recycled_segment():
+        for _ in range(50):
+            sent.append(generator.randbytes(3000))
+            client.publish("picture", sent[-1], 1, retain=True)
+        return (broker.directory / "data/store/log-sectors").exists()
+
+    with broker.connected() as client:
+        wait_until(writes_a_recycled_segment, "a recycled segment", broker.text)
+    getattr(broker, stop)()
+    broker.start()
+    assert "interrupted write" not in broker.text()
+    with broker.connected() as client:
+        client.subscribe(("picture", 1))
+        client.take(sent[-1])
