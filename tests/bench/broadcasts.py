@@ -68,9 +68,11 @@ def measure_pair(directory, options):
         cpu = broadcast(pair.port, [node.process for node in pair.nodes], options)
         assert pair.primary.leads() and pair.in_sync(), pair.text()
         bounds = []
-        for port, earlier in zip(ports.values(), before):
+        for node, port, earlier in zip(pair.nodes, ports.values(), before):
             counts = {bound: count - earlier[bound] for bound, count in long_steps(port).items()}
             bounds.append(min(bound for bound in counts if counts[bound] == max(counts.values())))
+            if 1000 * bounds[-1] > step_budget_ms(options.sessions):
+                print(node.name, node.problem("long_step"), file=sys.stderr)
     return 1000 * max(bounds), *cpu
 
 

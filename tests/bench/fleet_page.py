@@ -39,6 +39,8 @@ def figures(run):
             ("The same: longest step of either node", LONGEST_STEP, "{0}", "–", "–")],
         ("broadcasts", "--sessions=100000"): [
             ("The same with 100,000 sessions", LONGEST_STEP, "{0}", "–", "–")],
+        ("broadcasts", "--sessions=1000000"): [
+            ("The same with 1,000,000 sessions", LONGEST_STEP, "{0}", "–", "–")],
         ("start",): [
             ("Startup with 2,000,000 queued messages",
              r"medians: ratio (\S+), first CONNACK after (\S+ s)", "{1}",

@@ -25,7 +25,8 @@ PLANT_METHOD = """\
 In the *plant load*, 5,000 devices publish 200-byte QoS 1 messages at random times, 1,000 messages
 per second in total. Each device has its own connection and topic, and two persistent sessions
 subscribe to all topics. In the bridge test, a single node forwards the messages of 2,000 such
-devices to a remote Mosquitto, whose CPU time is not counted.
+devices to a remote Mosquitto, whose CPU time is not counted. The *secured load* has 1,000 devices
+with TLS 1.3, a user each, and access rules with patterns.
 
 The CPU time of a pair is the **sum of both nodes**. Most of the latency comes from the commit
 window, which collects messages in order to save disk flushes
@@ -70,7 +71,8 @@ kernel's socket buffers.
   created by `tandemqctl passwd generate`.
 
 """
-HEAD = ["Measurement", "tandemq", "Compared with", "Result", "Target", "Verdict", "Row"]
+HEAD = ["Measurement", "tandemq", "Compared with", "Result", "Target", "Verdict",
+        "Relative to --before", "Row"]
 PAGE_HEAD = ["Measurement", "tandemq", "Other broker", "Ratio"]
 DISK_HEAD = ["Load", "Flushes per second", "Payload (GB per day)", "Written (GB per day)"]
 GB_A_DAY = 86_400 / 1e9  # For one byte a second.
@@ -78,6 +80,7 @@ TOLERANCE = 1.05  # Beside the earlier programs.
 CPU, P50 = "broker_cpu_us_per_sent", "puback_p50_us"
 
 NODE, PAIR = Subject("tandemq"), Subject("pair")
+FLUSHED = Subject("pair", ("--replication.mode=flushed",))
 MOSQUITTO, FLASHMQ = Subject("mosquitto"), Subject("flashmq")
 PEER_NAMES = {MOSQUITTO: "Mosquitto", FLASHMQ: "FlashMQ"}
 ROOM = tuple(peers.ROOM)
@@ -97,8 +100,18 @@ SATURATED = f"pairs {peers.AT_ONCE} --warmup-ms 300"
 # same measurement share it.
 PLANT_NODE = (Loads.counted_traffic, NODE, PLANT)
 PLANT_PAIR = (Loads.counted_traffic, PAIR, PLANT)
+PLANT_FLUSHED = (Loads.counted_traffic, FLUSHED, PLANT)
+# With small segments, the log wraps during the warm-up. The default size would take ten minutes.
+PLANT_WRAPPED = (Loads.counted_traffic, Subject("tandemq", ("--store.log_keep_bytes=1M",)),
+                 f"{PLANT} --warmup-ms 18000", 6)
 PLANT_MOSQUITTO = (Loads.traffic, MOSQUITTO, PLANT)
 HOME_NODE = (Loads.counted_traffic, NODE, HOME, 4)
+
+
+def quiet_pair(rate):
+    seconds = {1: 20, 10: 8, 100: 4}[rate]
+    return (Loads.counted_traffic, FLUSHED,
+            f"{DEVICES} --connections 1000 --subscribers 2 --rate {rate} --warmup-ms 1000", seconds)
 
 
 def number(value):
@@ -116,7 +129,7 @@ class Line:
     unit: str
     target: float = None  # The highest result that meets it.
     peer: tuple = None
-    not_worse: bool = False  # With --before, the target is the result of the earlier programs.
+    has_earlier: bool = True  # Whether --before applies to the measurement.
     scale: float = 1  # From the metric to the unit.
     peer_metric: str = None
 
@@ -125,7 +138,7 @@ class Line:
         return (method, dataclasses.replace(subject, earlier=True), *arguments)
 
     def measurements(self, has_before):
-        earlier = [self.earlier()] if self.not_worse and has_before else []
+        earlier = [self.earlier()] if self.has_earlier and has_before else []
         return [self.ours, *earlier, *([self.peer] if self.peer else [])]
 
     def cells(self, median, has_before):
@@ -134,13 +147,15 @@ class Line:
         if self.peer:
             theirs = median(self.peer, self.peer_metric or self.metric) * self.scale
             compared = f"{PEER_NAMES.get(self.peer[1], 'COPY')} {number(theirs)} {self.unit}"
-        limit, target = self.target, "–" if self.target is None else f"≤ {self.target:g}"
-        if self.not_worse and has_before:
-            before = median(self.earlier(), self.metric) * self.scale / theirs
-            limit, target = before * TOLERANCE, f"≤ {number(before)} (before) + 5 %"
-        verdict = "–" if limit is None else "met" if ours / theirs <= limit else "**missed**"
+        target = "–" if self.target is None else f"≤ {self.target:g}"
+        verdict = ("–" if self.target is None else "met" if ours / theirs <= self.target
+                   else "**missed**")
+        change = "–"
+        if self.has_earlier and has_before:
+            factor = ours / (median(self.earlier(), self.metric) * self.scale)
+            change = number(factor) if factor <= TOLERANCE else f"**{number(factor)}**"
         return [self.what, f"{number(ours)} {self.unit}".strip(), compared, number(ours / theirs),
-                target, verdict]
+                target, verdict, change]
 
     def page_cells(self, median):
         what, ours, compared, result, *_ = self.cells(median, False)
@@ -161,9 +176,9 @@ def beside(peer, what, method, subject, arguments, metric, unit, target, **more)
                 (method, peer, *arguments), **more)
 
 
-def saturated(what, kind, arguments):
+def saturated(what, kind, arguments, target=None):
     return [beside(FLASHMQ, f"Batched {what}: CPU per message", Loads.traffic, Subject(kind, ROOM),
-                   [f"{SATURATED} {arguments}"], CPU, "µs", None, not_worse=True)]
+                   [f"{SATURATED} {arguments}"], CPU, "µs", target)]
 
 
 ROWS = {
@@ -171,11 +186,22 @@ ROWS = {
                       "login_us", "µs", 0.5)],
     "syncs": [Line("Plant load, single node: flushes per message", PLANT_NODE, "syncs_per_sent", "",
                    0.12)],
+    "wear": [Line("Plant load, single node: bytes at the disk", PLANT_WRAPPED,
+                  "disk_bytes_per_sent", "× the payload", 3, scale=1 / 200)],
+    "quiet-wear": [Line("10 messages per second, pair with `flushed`: bytes at both disks",
+                        quiet_pair(10), "disk_bytes_per_sent", "B per message")],
     "home": [Line("Home load: flushes per message", HOME_NODE, "syncs_per_sent", "", 0.08)],
     "plant-node": [plant_cpu("single node", NODE),
                    plant_latency("single node", PLANT_NODE, peer=PLANT_MOSQUITTO)],
-    "plant-pair": [plant_cpu("pair", PAIR, 2.0),
-                   plant_latency("pair", PLANT_PAIR, peer=PLANT_MOSQUITTO)],
+    "plant-flushed": [plant_cpu("pair with `flushed`", FLUSHED, 1.2),
+                      plant_latency("pair with `flushed`", PLANT_FLUSHED, peer=PLANT_MOSQUITTO)],
+    "plant-pair": [plant_cpu("pair with `written`", PAIR, 2.0),
+                   plant_latency("pair with `written`", PLANT_PAIR, peer=PLANT_MOSQUITTO)],
+    "plant-secured": [beside(MOSQUITTO, "Secured load, pair with `written`: CPU per message",
+                             Loads.secured_traffic, PAIR,
+                             [f"{DEVICES} --subscribers 2 --warmup-ms 500"], CPU, "µs", 1.4)],
+    "idle-pair": [Line("Idle pair: CPU of each node", (Loads.idle, FLUSHED), "idle_percent",
+                       "% of a core")],
     "plant-latency": [plant_latency("pair", PLANT_PAIR, target=2)],
     "plant-window": [plant_cpu("pair with a 10 ms commit window",
                                Subject("pair", ("--store.commit_window_ms=10",)), 1.3)],
@@ -185,7 +211,7 @@ ROWS = {
                        (Loads.slow_traffic, PAIR, SLOW_DISK), "puback_p90_us", "of a flush", 0.1,
                        scale=1e-3 / SLOW_SYNC_MS)],
     "one-by-one": [beside(MOSQUITTO, "One publisher, pair: median time to PUBACK", Loads.traffic,
-                          PAIR, [ONE_BY_ONE, 1], P50, "µs", 5.5, not_worse=True)],
+                          PAIR, [ONE_BY_ONE, 1], P50, "µs", 5.5)],
     "retained": [beside(FLASHMQ, "Retained updates, single node: CPU per message", Loads.traffic,
                         NODE, [RETAINED], CPU, "µs", 1.4)],
     "idle": [beside(MOSQUITTO, f"Memory per idle connection, with {IDLE_CONNECTIONS:,} connections",
@@ -196,24 +222,27 @@ ROWS = {
     "start": [Line(f"Startup with {LONG_QUEUE:,} queued messages", (Loads.start, NODE), "start_s",
                    "s", 1)],
     "large": [beside(MOSQUITTO, "64 KB payloads, pair: CPU per message", Loads.traffic, PAIR,
-                     [LARGE], CPU, "µs", 6.5)],
+                     [LARGE], CPU, "µs", 5.5)],
     "bridge": [beside(MOSQUITTO, "Bridge, single node: CPU per message", Loads.bridge, NODE,
                       [f"{DEVICES} --connections 2000"], CPU, "µs", 1.5)],
     "sink": [Line("PostgreSQL sink at 500 messages per second: CPU per row", (Loads.sink, NODE),
-                  "row_us", "µs", 10, (Loads.sink, NODE), peer_metric="copy_us")],
+                  "row_us", "µs", 10, (Loads.sink, NODE), peer_metric="copy_us", has_earlier=False)],
     "unbatched": [beside(MOSQUITTO, "Unbatched QoS 1, persistent, single node: CPU per message",
                          Loads.traffic, NODE, [UNBATCHED], CPU, "µs", None)],
     "qos0": saturated("QoS 0, single node", "tandemq", "--batch 20 --window 200"),
     "qos1": saturated("QoS 1, single node", "tandemq", "--qos 1"),
     "qos2": saturated("QoS 2, single node", "tandemq", "--qos 2"),
     "durable": saturated("QoS 1, persistent, single node", "tandemq", "--qos 1 --persistent"),
-    "pair": saturated("QoS 1, persistent, pair", "pair", "--qos 1 --persistent"),
+    "pair": saturated("QoS 1, persistent, pair", "pair", "--qos 1 --persistent", 1.0),
     "disk": [],  # The table of WRITES.
 }
 # (label, measurement, messages per second, bytes of payload)
 WRITES = [
     ("Plant load, single node", PLANT_NODE, 1000, 200),
-    ("Plant load, pair", PLANT_PAIR, 1000, 200),
+    ("The same once the log recycles its segments", PLANT_WRAPPED, 1000, 200),
+    ("Plant load, pair with `written`", PLANT_PAIR, 1000, 200),
+    ("Plant load, pair with `flushed`", PLANT_FLUSHED, 1000, 200),
+    *((f"The same at {rate} per second", quiet_pair(rate), rate, 200) for rate in (100, 10, 1)),
     ("One fifth of the plant load, single node",
      (Loads.counted_traffic, NODE, f"{DEVICES} --connections 1000 --subscribers 2 --rate 200"), 200,
      200),
@@ -230,7 +259,7 @@ def add_options(parser):
     parser.add_argument("--rows", nargs="+", metavar="ROW", choices=list(ROWS),
                         help="with --plant, only these rows: %(choices)s")
     parser.add_argument("--before", metavar="DIR", type=pathlib.Path,
-                        help="with --plant, earlier programs for the rows that must not get worse")
+                        help="with --plant, earlier programs to compare each row with")
 
 
 def measure(run, options, measurements):
@@ -286,7 +315,8 @@ def page_tables(run, options, names, writes=()):
 
 
 def plant_section(run, options):
-    names = ["plant-node", "plant-pair", "plant-window", "bridge"]
+    names = ["plant-node", "plant-flushed", "plant-pair", "plant-window", "plant-secured", "bridge",
+             "idle-pair"]
     return PLANT_METHOD + page_tables(run, options, names, WRITES)
 
 
@@ -313,7 +343,7 @@ def text(run, options):
     result = METHOD.format(rounds=options.rounds)
     if lines:
         result += run.table(HEAD, [
-            [line.what, "", "", "", "", "**failed**", name]
+            [line.what, "", "", "", "", "**failed**", "", name]
             if failed.intersection(line.measurements(has_before))
             else [*line.cells(median, has_before), name] for name, line in lines])
     if writes:

@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import dataclasses
+import functools
 import hashlib
 import os
 import pathlib
@@ -18,6 +19,7 @@ import sinks  # It also makes `support` importable.
 # pylint: disable=wrong-import-order
 from support import wire
 from support.admin_socket import call
+from support.certificates import Authority
 from support.client import Client
 from support.postgres import Postgres
 from support.wait import wait_until
@@ -27,6 +29,9 @@ USERS = [f"device-{number}" for number in range(50)]
 MOSQUITTO_ITERATIONS = 1000  # The default of mosquitto_passwd 2.1.
 SLOW_SYNC_MS = 20
 SINK_S = 3
+IDLE_S = 5
+SECURED_DEVICES = 1000
+SECURED_RULES = "pattern write bench/%u/#\nuser reader\ntopic read bench/#\n"
 ENDLESS_QUEUES = ("--limits.max_queued_messages=100000000", "--limits.max_queued_bytes=100G",
                   "--memory.message_cache_bytes=1M")
 FILL = "fill --connections 2 --qos 1 --window 1000 --pid 0"
@@ -87,9 +92,9 @@ def password_of(user):
     return f"password of {user}"
 
 
-def mosquitto_line(user):
+def mosquitto_line(user, password):
     salt = os.urandom(64)
-    key = hashlib.pbkdf2_hmac("sha512", password_of(user).encode(), salt, MOSQUITTO_ITERATIONS)
+    key = hashlib.pbkdf2_hmac("sha512", password.encode(), salt, MOSQUITTO_ITERATIONS)
     salt_text, key_text = (base64.b64encode(part).decode() for part in (salt, key))
     return f"{user}:$7${MOSQUITTO_ITERATIONS}${salt_text}${key_text}\n"
 
@@ -141,6 +146,43 @@ class Loads:
     def slow_traffic(self, subject, arguments):
         return self.traffic(subject, arguments, wrapper=self.slow_disk)
 
+    @functools.cached_property
+    def security_files(self):
+        """An authority, its certificate for the broker, a password file and an ACL file."""
+        authority = Authority(self.directory / "authority")
+        users, rules = self.directory / "secured.passwords", self.directory / "secured.acl"
+        names = ["reader", *range(SECURED_DEVICES)]
+        for file, text in ((users, "".join(mosquitto_line(name, "secret") for name in names)),
+                           (rules, SECURED_RULES)):
+            file.touch(0o600)
+            file.write_text(text)
+        return authority, authority.issue("broker", key="ec"), users, rules
+
+    def secured_traffic(self, subject, arguments):
+        """Each device has TLS 1.3 and its own user, who may write only its own topics."""
+        authority, server, users, rules = self.security_files
+        port = self.run.free_port()
+        if subject.kind == "mosquitto":
+            more = [f"listener {port} 127.0.0.1", f"certfile {server.cert}", f"keyfile {server.key}",
+                    f"password_file {users}", f"acl_file {rules}"]
+        else:
+            more = [f"--listener=mqtts://127.0.0.1:{port}?cert={server.cert}&key={server.key}",
+                    f"--auth.password_file={users}", f"--auth.acl_file={rules}"]
+        with self.started(subject, more) as (broker, standby):
+            broker.port = port
+            return self.run.run_load(
+                broker, f"{arguments} {standby} --connections {SECURED_DEVICES} --user reader "
+                f"--user-each --password secret --tls {authority.pem}", self.options.seconds)
+
+    def idle(self, subject):
+        """Measures the mean share of a core that a node of a pair uses without any client."""
+        programs = self.options.before if subject.earlier else None
+        with replicated.Pair(self.run, subject.options, programs=programs) as pair:
+            time.sleep(TABLES_DELAY_S)
+            pids = [node.process.pid for node in pair.nodes]
+            used_us = sinks.cpu_during(pids, lambda: time.sleep(IDLE_S))
+        return {"idle_percent": used_us / len(pids) / IDLE_S / 1e4}
+
     def bridge(self, subject, arguments):
         """The other site is a Mosquitto on the core of the load, and has the subscriber."""
         with self.run.Broker("mosquitto", cpus=self.run.load_cpus()) as far:
@@ -165,7 +207,7 @@ class Loads:
         if not file.exists():
             file.touch(0o600)
             if subject.kind == "mosquitto":
-                file.write_text("".join(map(mosquitto_line, USERS)))
+                file.write_text("".join(mosquitto_line(user, password_of(user)) for user in USERS))
             else:
                 for user in USERS:
                     subprocess.run([self.run.BUILD / "tandemqctl", "passwd", "set", user,
@@ -225,6 +267,7 @@ class Loads:
             self.long_queue = self.stack.enter_context(self.with_absent_client(subject))
             self.fill(self.long_queue, LONG_QUEUE)
             self.long_queue.stop()
+        self.long_queue.programs = self.options.before if subject.earlier else self.run.BUILD
         began = time.monotonic()
         self.long_queue.start()
         start_s = replicated.first_connack(self.long_queue.port) - began

@@ -48,6 +48,7 @@ const std::array kOptions = {
     Option{"--port", &Settings::port, 1, 65535, "TCP port of the broker"},
     Option{"--user", &Settings::user, 0, 0, "user name of all clients, except in 'crowd'"},
     Option{"--password", &Settings::password, 0, 0, "password of that user"},
+    Option{"--user-each", &Settings::user_each, 0, 0, "a publisher's user name is its number"},
     Option{"--pid", &Settings::pid, 0, 4194304, "broker process to measure (all its threads)"},
     Option{"--standby-pid", &Settings::standby_pid, 0, 4194304, "add the CPU time of this process"},
     Option{"--third-pid", &Settings::third_pid, 0, 4194304, "also add that of this process"},

@@ -40,6 +40,7 @@ struct Settings {
   std::string syncs;  // A file with the broker's count of syncs; empty: the disk is not measured.
   std::string make;   // For 'recovery': only create the store, in this directory.
   std::string tls;    // The CA file for the broker's certificate; empty: plain TCP.
+  bool user_each = false;
   bool persistent = false;
   bool sleep = false;  // For 'latency': sleep between messages instead of spinning.
   bool json = false;

@@ -170,7 +170,9 @@ Result<void> Traffic::add_subscriber(std::uint32_t first_publisher, const std::s
 
 Result<void> Traffic::add_publisher(std::uint32_t index, std::uint32_t subscribers_count) {
   const std::string id = "p" + std::to_string(index) + "-" + std::to_string(::getpid());
-  Result<Client> client = Client::connect(settings_, id, false, 0);
+  Settings login = settings_;
+  if (settings_.user_each) login.user = std::to_string(index);
+  Result<Client> client = Client::connect(login, id, false, 0);
   if (!client) {
     return tl::unexpected(client.error());
   }
