@@ -90,9 +90,9 @@ std::uint64_t MessageTable::digest(MessageId id) const {
 
 std::vector<MessageId> MessageTable::unreferenced() const {
   std::vector<MessageId> ids;
-  for (const Part& part : parts_)
-    for (const auto& [id, stored] : part)
-      if (stored.references == 0) ids.push_back(id);
+  unpacked_.for_each([&ids](const StoredMessage& stored) {
+    if (stored.references == 0) ids.push_back(stored.id);
+  });
   for (const auto& [first, row] : rows_)
     for (std::size_t i = 0; i < row.size(); ++i)
       if (row.messages_.get(i, MessageRow::kPacked) == 1) ids.push_back(row.id(i));
@@ -100,18 +100,11 @@ std::vector<MessageId> MessageTable::unreferenced() const {
 }
 
 StoredMessage& MessageTable::add(const MessageRef& body) {
-  StoredMessage& stored = part_of(body->id)[body->id];
-  ++unpacked_count_;
+  StoredMessage& stored = unpacked_.add(body->id);
   stored.body = body;
-  stored.id = body->id;
   stored.expires_at = body->expires_at;
   stored.size = static_cast<std::uint32_t>(body->size());
   return stored;
-}
-
-void MessageTable::erase(const StoredMessage& stored) {
-  const MessageId id = stored.id;
-  unpacked_count_ -= part_of(id).erase(id);
 }
 
 StoredMessage* MessageTable::unpack_from_row(MessageId id) {
@@ -120,9 +113,7 @@ StoredMessage* MessageTable::unpack_from_row(MessageId id) {
   const PackedMessage packed = row->packed(i);
   row->messages_.set(i, MessageRow::kPacked, 0);
   --packed_count_;
-  ++unpacked_count_;
-  StoredMessage& stored = part_of(id)[id];
-  stored.id = id;
+  StoredMessage& stored = unpacked_.add(id);
   stored.expires_at = packed.expires_at;
   stored.digest = packed.digest;
   stored.size = packed.size;

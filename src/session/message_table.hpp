@@ -1,21 +1,19 @@
 // MessageTable: the logged messages by id, and the rows of Table::messages that hold them.
 //
 // A message is *packed* if its body is only on disk and no DeliveryEntry points to it. It then
-// takes about 12 bytes in its MessageRow. Every other message is a StoredMessage in one of 256 hash
-// tables, and adjacent ids share a table. Growing one table rehashes only its own messages, so no
-// client waits while a million are moved. Both forms have everything that State::apply() and
-// State::digest() need, so neither function waits for the disk.
+// takes about 12 bytes in its MessageRow. Every other message is a StoredMessage in a MessageIndex.
+// Both forms have everything that State::apply() and State::digest() need, so neither function
+// waits for the disk.
 // Owned by State, which alone changes it.
 #pragma once
 
+#include "session/message_index.hpp"
 #include "session/packed_numbers.hpp"
 #include "session/stored_message.hpp"
 
-#include <array>
 #include <cstddef>
 #include <functional>
 #include <map>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -65,11 +63,7 @@ class MessageTable {
   using Rows = std::map<MessageId, MessageRow>;  // Keyed by each row's original first message.
 
   // Returns the stored message, or null if it has been removed or is packed (only in its row).
-  [[nodiscard]] StoredMessage* find_unpacked(MessageId id) {
-    Part& part = part_of(id);
-    const auto found = part.find(id);
-    return found == part.end() ? nullptr : &found->second;
-  }
+  [[nodiscard]] StoredMessage* find_unpacked(MessageId id) { return unpacked_.find(id); }
   [[nodiscard]] const StoredMessage* find_unpacked(MessageId id) const {
     return const_cast<MessageTable*>(this)->find_unpacked(id);
   }
@@ -77,7 +71,7 @@ class MessageTable {
   // Returns holds(id), and remembers the row of a packed message. The next search within that row
   // is then quick.
   [[nodiscard]] bool seek(MessageId id);
-  [[nodiscard]] std::size_t size() const { return unpacked_count_ + packed_count_; }
+  [[nodiscard]] std::size_t size() const { return unpacked_.size() + packed_count_; }
   [[nodiscard]] std::size_t packed_count() const { return packed_count_; }
   // Return the summary and the digest of a message, which must be in the table.
   [[nodiscard]] MessageSummary summary(MessageId id) const;
@@ -86,7 +80,7 @@ class MessageTable {
 
   // Adds a message with its body, and without references.
   StoredMessage& add(const MessageRef& body);
-  void erase(const StoredMessage& stored);
+  void erase(const StoredMessage& stored) { unpacked_.erase(stored.id); }
 
   // Returns the message, unpacked if necessary; null if it is gone. The result is valid until
   // erase() or pack_if_idle().
@@ -123,18 +117,13 @@ class MessageTable {
 
   template <class Visit>
   void for_each_unpacked(Visit visit) {
-    for (Part& part : parts_)
-      for (auto& [id, stored] : part) visit(stored);
+    unpacked_.for_each(visit);
   }
   void for_each_packed(const std::function<void(const PackedMessage&)>& visit) const;
 
  private:
-  using Part = std::unordered_map<MessageId, StoredMessage>;
   using Place = std::pair<MessageRow*, std::size_t>;
-  static constexpr std::size_t kParts = 256;
-  static constexpr std::uint64_t kNeighbours = 1'024;  // Consecutive ids that share a part.
 
-  Part& part_of(MessageId id) { return parts_[number(id) / kNeighbours % kParts]; }
   // Returns the place of a packed message in this row, which may be null.
   static Place find_packed_in(const MessageRow* row, MessageId id);
   [[nodiscard]] Place find_packed(MessageId id) const;  // The row is null unless it is packed.
@@ -142,10 +131,9 @@ class MessageTable {
   StoredMessage* unpack_from_row(MessageId id);
   void pack(const StoredMessage& stored);
 
-  std::array<Part, kParts> parts_;
+  MessageIndex unpacked_;
   Rows rows_;
   const MessageRow* sought_row_ = nullptr;  // See seek().
-  std::size_t unpacked_count_ = 0;
   std::size_t packed_count_ = 0;
 };
 
