@@ -139,24 +139,36 @@ Result<void> Channel::receive(ByteView bytes, const std::function<void(Frame&&)>
   while (true) {
     // A step that is complete in `bytes` is processed in place. Otherwise input_ gets only the
     // bytes that the step lacks, so that no byte is copied twice.
-    const bool begun = !input_.empty();
-    const ByteView have = begun ? ByteView(input_) : bytes;
+    const bool begun = input_.received > 0;
+    const ByteView have = begun ? ByteView(input_.buffer.get(), input_.received) : bytes;
     const auto size = step_size(have);
     if (!size) return fail(size.error().text);
     if (have.size() >= *size) {
       const auto taken = on_step(have.substr(0, *size), visit);
       if (!taken) return fail(taken.error().text);
       if (!begun) bytes.remove_prefix(*size);
-      input_.clear();
-      release_if_large(input_);
+      input_ = {};
     } else if (bytes.empty()) {
       return {};
     } else {
-      const ByteView piece = bytes.substr(0, *size - input_.size());
-      input_.append(piece);
-      bytes.remove_prefix(piece.size());
+      keep_input(bytes, *size);
     }
   }
+}
+
+void Channel::keep_input(ByteView& bytes, std::size_t size) {
+  if (input_.received == input_.size) {
+    // The size is not authentic before the tag is checked, so a huge buffer grows with its content.
+    size = std::min(size, std::max(kBufferBytesKept, 2 * input_.received));
+    std::shared_ptr<char[]> buffer = std::make_unique_for_overwrite<char[]>(size);
+    std::copy_n(input_.buffer.get(), input_.received, buffer.get());
+    input_ = {std::move(buffer), size, input_.received};
+  }
+  const std::span<char> space = input_space();
+  const std::size_t count = std::min(bytes.size(), space.size());
+  if (bytes.data() != space.data()) bytes.copy(space.data(), count);
+  input_.received += count;
+  bytes.remove_prefix(count);
 }
 
 void Channel::send(const Frame& frame) {
@@ -272,7 +284,7 @@ Result<void> Channel::on_frame(ByteView step, const std::function<void(Frame&&)>
     for (Frame& one : *read) visit(std::move(one));
     return {};
   }
-  auto read = read_frame(frame.substr(kLengthBytes));
+  auto read = read_frame(frame.substr(kLengthBytes), input_.buffer);
   if (!read) return refuse(" that is not valid: " + read.error().text);
   visit(std::move(*read));
   return {};

@@ -18,7 +18,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -61,6 +63,11 @@ class Channel {
   // the connection; its text is for the log. Remaining output may still be sent, which tells a peer
   // that its proof was wrong.
   Result<void> receive(ByteView bytes, const std::function<void(Frame&&)>& visit);
+  // Returns the space for more of an incomplete frame, which may be empty. If the next bytes
+  // are placed at its start, neither receive() nor the frame's records copy them.
+  [[nodiscard]] std::span<char> input_space() {
+    return {input_.buffer.get() + input_.received, input_.size - input_.received};
+  }
   // Queues `frame`, as far as the peer's version can express it. Requires is_open().
   void send(const Frame& frame);
 
@@ -89,6 +96,14 @@ class Channel {
     std::uint64_t number = 0;  // The number of the next frame.
   };
 
+  struct PartialStep {
+    std::shared_ptr<char[]> buffer;  // Null between steps.
+    std::size_t size = 0;
+    std::size_t received = 0;
+  };
+
+  // Moves the start of `bytes` to input_, as far as they belong to a step of `size` bytes.
+  void keep_input(ByteView& bytes, std::size_t size);
   // Returns the size of the step (greeting, proof or frame) at the start of `have`. While the
   // step's header is incomplete, returns the size of the header.
   [[nodiscard]] Result<std::size_t> step_size(ByteView have) const;
@@ -112,7 +127,7 @@ class Channel {
   std::optional<Tags> sent_;  // Both are empty if the frames have no tags.
   std::optional<Tags> received_;
   std::uint64_t frames_received_ = 0;
-  std::string input_;  // The received part of an incomplete step.
+  PartialStep input_;
   SplicedBytes output_;
 };
 

@@ -125,7 +125,7 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   std::uint64_t received_bytes = 0;
   Clock::time_point read_at = Clock::now();
   std::array<char, kReadBytes> incoming;
-  std::array<char, kReadBytes> decrypted;
+  std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> decrypted;  // One TLS record.
 };
 
 PeerLink::Wire::Wire(tcp::socket connected, std::shared_ptr<asio::ssl::context> context,
@@ -233,18 +233,12 @@ void PeerLink::Wire::on_read(const asio::error_code& error, std::size_t size) {
 void PeerLink::Wire::decrypt(ByteView bytes) {
   tls->set_input(bytes);
   if (phase == Phase::securing) secure();
-  // The channel gets many TLS records at once, because it must copy a frame that comes in pieces.
-  for (bool is_full = true; is_full && phase == Phase::speaking;) {
-    std::size_t filled = 0;
-    Result<std::size_t> size;
-    do {
-      size = tls->read(std::span(decrypted).subspan(filled));
-      filled += size.value_or(0);
-      is_full = filled == decrypted.size();
-    } while (size.value_or(0) > 0 && !is_full);
-    if (filled > 0) on_plaintext({decrypted.data(), filled});
-    if (!size && phase == Phase::speaking)
-      end(fmt::format("{} {}", the_peer(), size.error().text), Phase::flushing);
+  while (phase == Phase::speaking) {
+    const std::span<char> to = channel.input_space().empty() ? decrypted : channel.input_space();
+    const Result<std::size_t> size = tls->read(to);
+    if (!size) return end(fmt::format("{} {}", the_peer(), size.error().text), Phase::flushing);
+    if (*size == 0) return;
+    on_plaintext({to.data(), *size});
   }
 }
 
@@ -315,6 +309,7 @@ void PeerLink::Wire::fill_sending() {
     taken += sending.size();
     return;
   }
+  sending_encrypted.assign(encrypted).swap(encrypted);  // Reuses the buffer that is in the cache.
   for (const std::size_t stop = std::min(outgoing.size(), taken + kEncryptBytes);
        may_speak && taken < stop;) {
     const ByteView piece = outgoing.piece_at(taken).substr(0, stop - taken);

@@ -75,7 +75,7 @@ class Out {
     return value.has_value();
   }
   void history(const char* field, const TermHistory& value);
-  void records(const char* field, const std::vector<SharedText>& value);
+  void records(const char* field, const std::vector<SharedBytes>& value);
   void rows(const char* field, const std::vector<std::pair<std::string, std::string>>& value);
   void opened(const char* field, const std::vector<std::pair<std::uint64_t, FourTuple>>& value);
   void closed(const char* field, const std::vector<std::uint64_t>& value);
@@ -90,7 +90,7 @@ class Out {
 
 class In {
  public:
-  explicit In(Reader& reader) : reader_(reader) {}
+  In(Reader& reader, const SharedBytes::Owner& owner) : reader_(reader), owner_(owner) {}
 
   template <class Number>
   void number(const char* field, Number& value) {
@@ -142,7 +142,7 @@ class In {
     return present;
   }
   void history(const char* field, TermHistory& value);
-  void records(const char* field, std::vector<SharedText>& value);
+  void records(const char* field, std::vector<SharedBytes>& value);
   void rows(const char* field, std::vector<std::pair<std::string, std::string>>& value);
   void opened(const char* field, std::vector<std::pair<std::uint64_t, FourTuple>>& value);
   void closed(const char* field, std::vector<std::uint64_t>& value);
@@ -158,6 +158,7 @@ class In {
   void end_of(IpEndpoint& end);
 
   Reader& reader_;
+  const SharedBytes::Owner& owner_;
   const char* wrong_ = nullptr;
 };
 
@@ -203,20 +204,22 @@ void In::history(const char* field, TermHistory& value) {
   note(field);
 }
 
-void Out::records(const char*, const std::vector<SharedText>& value) {
+void Out::records(const char*, const std::vector<SharedBytes>& value) {
   writer_.varint(value.size());
-  for (const SharedText& record : value) {
+  for (const SharedBytes& record : value) {
     writer_.varint(record.size());
     spliced_ != nullptr ? spliced_->append(record) : writer_.bytes(record);
   }
 }
 
-void In::records(const char* field, std::vector<SharedText>& value) {
+void In::records(const char* field, std::vector<SharedBytes>& value) {
   const std::uint64_t count = reader_.varint();
   if (count > reader_.size()) reader_.fail();  // Each record takes at least one byte.
   if (reader_.ok()) value.reserve(static_cast<std::size_t>(std::min(count, kReservedMax)));
-  for (std::uint64_t i = 0; reader_.ok() && i < count; ++i)
-    value.emplace_back(std::string(reader_.varint_bytes()));
+  for (std::uint64_t i = 0; reader_.ok() && i < count; ++i) {
+    const ByteView bytes = reader_.varint_bytes();
+    value.push_back(owner_ ? SharedBytes(owner_, bytes) : std::string(bytes));
+  }
   note(field);
 }
 
@@ -418,9 +421,8 @@ void visit(F& f, M& m) {
 }
 
 template <class T>
-Result<Frame> read_fields(const std::string& name, Reader& reader) {
+Result<Frame> read_fields(const std::string& name, Reader& reader, In& in) {
   T fields;
-  In in(reader);
   visit(in, fields);
   if (in.wrong() != nullptr)
     return failure("{}: its field '{}' is cut short or out of bounds", name, in.wrong());
@@ -429,10 +431,10 @@ Result<Frame> read_fields(const std::string& name, Reader& reader) {
 }
 
 template <std::size_t index = 0>
-Result<Frame> read_kind(std::size_t kind, Reader& reader) {
+Result<Frame> read_kind(std::size_t kind, Reader& reader, In& in) {
   if constexpr (index < std::variant_size_v<Frame>) {
-    if (kind != frame_kind(index)) return read_kind<index + 1>(kind, reader);
-    return read_fields<std::variant_alternative_t<index, Frame>>(kNames[index], reader);
+    if (kind != frame_kind(index)) return read_kind<index + 1>(kind, reader, in);
+    return read_fields<std::variant_alternative_t<index, Frame>>(kNames[index], reader, in);
   } else {
     return failure("unknown frame kind {}", kind);
   }
@@ -455,11 +457,12 @@ void write_frame(SplicedBytes& bytes, const Frame& frame) {
   write_kind(writer, frame, &bytes);
 }
 
-Result<Frame> read_frame(ByteView bytes) {
+Result<Frame> read_frame(ByteView bytes, const SharedBytes::Owner& owner) {
   if (bytes.empty()) return failure("the frame is empty");
   Reader reader(bytes);
   const std::size_t kind = reader.u8();
-  return read_kind(kind, reader);
+  In in(reader, owner);
+  return read_kind(kind, reader, in);
 }
 
 std::uint64_t snapshot_checksum(std::uint64_t before, Table table, ByteView key, ByteView value) {

@@ -96,7 +96,7 @@ struct Records {
   Lsn first = 0;
   Lsn committed = 0;   // Records up to here are committed, so the tables may hold them.
   bool flush = false;  // An output waits until the standby has flushed these records.
-  std::vector<SharedText> records;
+  std::vector<SharedBytes> records;
   bool operator==(const Records&) const = default;
 };
 
@@ -333,8 +333,9 @@ using Frame = std::variant<Hello, Welcome, Refused, Records, Durable, Ping, Snap
 // Writes the body of a frame: its kind and fields, without the length and the tag.
 void write_frame(Writer& writer, const Frame& frame);
 void write_frame(SplicedBytes& bytes, const Frame& frame);  // Shares large records.
-// Parses the body of a frame. The error names the kind and the invalid field.
-Result<Frame> read_frame(ByteView bytes);
+// Parses the body of a frame. The error names the kind and the invalid field. If `bytes` have
+// an `owner`, records share them instead of copying them.
+Result<Frame> read_frame(ByteView bytes, const SharedBytes::Owner& owner = nullptr);
 
 // Returns the checksum `before` extended by one row. Start with 0, and add the rows in order.
 std::uint64_t snapshot_checksum(std::uint64_t before, Table table, ByteView key, ByteView value);

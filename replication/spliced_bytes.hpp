@@ -2,7 +2,7 @@
 // encrypt a record from the buffer that also goes to the disk. Pure; one thread.
 #pragma once
 
-#include "base/shared_text.hpp"
+#include "base/shared_bytes.hpp"
 #include "base/wire.hpp"
 
 #include <algorithm>
@@ -16,9 +16,9 @@ class SplicedBytes {
  public:
   // Returns the bytes that are not shared. Appending to them appends to the sequence.
   [[nodiscard]] std::string& own() { return own_; }
-  void append(const SharedText& bytes) {
+  void append(const SharedBytes& bytes) {
     if (bytes.size() < kSharedBytesMin) {
-      own_.append(bytes.text());
+      own_.append(bytes);
     } else {
       splices_.push_back({size() + bytes.size(), own_.size(), bytes});
     }
@@ -48,7 +48,7 @@ class SplicedBytes {
   struct Splice {
     std::size_t end = 0;         // The offset in the sequence just after `bytes`.
     std::size_t own_before = 0;  // The number of own bytes before `bytes`.
-    SharedText bytes;
+    SharedBytes bytes;
   };
 
   std::string own_;

@@ -1,6 +1,5 @@
 // SharedText: an immutable, reference-counted string that is the size of one pointer. It is for
-// text that many objects share, such as a listener's URL in each of its connections, or the bytes
-// of a record on their way to the disk and to the standby. Any thread.
+// text that many objects share, such as a listener's URL in each of its connections. Any thread.
 #pragma once
 
 #include <compare>

@@ -10,7 +10,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "base/shared_text.hpp"
+#include "base/shared_bytes.hpp"
 #include "journal/mutation.hpp"
 #include "journal/term.hpp"
 
@@ -33,7 +33,7 @@ struct Position {
 
 struct Record {
   Position position;
-  SharedText bytes;
+  SharedBytes bytes;
 };
 
 // Collects the mutations of a batch as bytes. A large record takes over the buffer, and a small one

@@ -58,18 +58,18 @@ TEST_CASE("a record does not open in another place of the log, or behind another
 TEST_CASE("any byte changed, left out or added is found") {
   const Record record = record_of({}, "topic");
   for (std::size_t i = 0; i < record.bytes.size(); ++i) {
-    std::string damaged = record.bytes.text();
+    std::string damaged(record.bytes);
     damaged[i] = static_cast<char>(damaged[i] ^ 0x10);
     const auto opened = open_record(damaged, {});
     INFO("byte ", i);
     CHECK_FALSE(opened.has_value());
-    CHECK_FALSE(open_record(record.bytes.text().substr(0, i), {}).has_value());
+    CHECK_FALSE(open_record(std::string(record.bytes).substr(0, i), {}).has_value());
   }
-  CHECK_FALSE(open_record(record.bytes.text() + "x", {}).has_value());
+  CHECK_FALSE(open_record(std::string(record.bytes) + "x", {}).has_value());
 }
 
 TEST_CASE("the error says which record and what is wrong with it") {
-  std::string unknown = record_of({}, "t").bytes.text();
+  std::string unknown(record_of({}, "t").bytes);
   unknown[0] = 9;
   CHECK(open_record(unknown, {}).error().text ==
         "record 1: format 9 is not supported, only format 2");
@@ -86,7 +86,8 @@ TEST_CASE("one draft seals records of any size and count, and none keeps much un
     for (std::size_t i = 0; i < count; ++i) draft.add(RetainedCleared{topic});
     const Record record = draft.seal(previous, kTerm, kAt);
     CHECK(draft.size() == 0);
-    CHECK(record.bytes.text().capacity() <= 2 * record.bytes.size() + 64);
+    CHECK(static_cast<const std::string*>(record.bytes.owner().get())->capacity() <=
+          2 * record.bytes.size() + 64);
     const auto opened = open_record(record.bytes, previous);
     REQUIRE(opened.has_value());
     REQUIRE(opened->mutations.size() == count);

@@ -34,7 +34,7 @@ void PairNode::apply_twice(const Record& record) {
 
 // It stands where it should, and is no record.
 void PairNode::tamper_record(Record& record) {
-  std::string bytes = record.bytes.text();
+  std::string bytes(record.bytes);
   bytes.back() = static_cast<char>(bytes.back() ^ 1);
   record.bytes = std::move(bytes);
 }
