@@ -23,13 +23,13 @@ Hub::Hub(asio::io_context& io, std::uint8_t sink, const ListenerLimits& limits,
       limits_(limits.of(0)),
       callbacks_(std::move(callbacks)),
       counters_(limits.size()),
-      poller_(loop_,
-              [this](std::uint64_t tag, Interest ready_for, bool is_alone) {
-                // With nothing else to gather, the turn need not wait for another poll.
-                const bool ends_turn = is_alone && !std::exchange(turn_scheduled_, true);
-                ready(static_cast<ConnectionId>(tag), ready_for);
-                if (ends_turn) end_turn();
-              }),
+      poller_(
+          loop_,
+          [this](std::uint64_t tag, Interest ready_for) {
+            turn_scheduled_ = true;  // The turn ends after the last ready socket.
+            ready(static_cast<ConnectionId>(tag), ready_for);
+          },
+          [this] { end_turn(); }),
       slots_(sink),
       setup_(limits_by_listener_, setup_callbacks()),
       throttle_(loop_, [this](ConnectionId id) { return resume(id); }),
@@ -166,7 +166,9 @@ void Hub::schedule_turn() {
   if (turn_scheduled_) return;
   turn_scheduled_ = true;
   // This runs after all handlers that are ready, so that it gathers a whole turn.
-  loop_.post([this] { end_turn(); });
+  loop_.post([this] {
+    if (turn_scheduled_) end_turn();
+  });
 }
 
 void Hub::end_turn() {

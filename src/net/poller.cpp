@@ -9,8 +9,11 @@
 
 namespace tandemq {
 
-Poller::Poller(HubLoop& loop, Ready ready)
-    : loop_(loop), set_(::epoll_create1(EPOLL_CLOEXEC)), ready_(std::move(ready)) {
+Poller::Poller(HubLoop& loop, Ready ready, std::function<void()> done)
+    : loop_(loop),
+      set_(::epoll_create1(EPOLL_CLOEXEC)),
+      ready_(std::move(ready)),
+      done_(std::move(done)) {
   ENSURE(set_.number() >= 0, "the process has a file descriptor left for its poller");
   wait();
 }
@@ -47,16 +50,16 @@ void Poller::wait() {
 
 void Poller::report(std::size_t first, std::size_t count) {
   const TimeSlice slice;
-  for (std::size_t i = first; i < count; ++i) {
-    if (loop_.is_on_core() && i > first && slice.is_over())
-      return loop_.post([this, i, count] { report(i, count); });
-    const epoll_event& event = found_[i];
+  std::size_t next = first;
+  while (next < count && (next == first || !loop_.is_on_core() || !slice.is_over())) {
+    const epoll_event& event = found_[next++];
     const bool failed = (event.events & (EPOLLERR | EPOLLHUP)) != 0;
     ready_(event.data.u64,
            {failed || (event.events & EPOLLIN) != 0, failed || (event.events & EPOLLOUT) != 0,
-            failed || (event.events & EPOLLRDHUP) != 0},
-           count == 1);
+            failed || (event.events & EPOLLRDHUP) != 0});
   }
+  if (done_ && next > first) done_();
+  if (next < count) return loop_.post([this, next, count] { report(next, count); });
   wait();
 }
 

@@ -32,12 +32,12 @@ struct Interest {
 class Poller {
  public:
   // The callback for each ready socket. After a socket error, all flags of `ready` are set.
-  // `is_alone` says that no other socket is ready.
-  using Ready = std::function<void(std::uint64_t tag, Interest ready, bool is_alone)>;
+  using Ready = std::function<void(std::uint64_t tag, Interest ready)>;
 
   // Creates a poller that calls `ready` for each ready socket. On the core thread other handlers
   // run after each TimeSlice, so it may report a socket that is no longer ready or is closed.
-  Poller(HubLoop& loop, Ready ready);
+  // `done` follows each run of such calls, before any other handler. It is optional.
+  Poller(HubLoop& loop, Ready ready, std::function<void()> done = nullptr);
   ~Poller();
 
   // Detaches from the loop before the hub moves. The poller attaches to the next loop by itself.
@@ -59,6 +59,7 @@ class Poller {
   // Asio's handle for the epoll descriptor. Empty from a move until the next wait.
   std::optional<asio::posix::basic_stream_descriptor<asio::io_context::executor_type>> watch_;
   Ready ready_;
+  std::function<void()> done_;
   std::array<epoll_event, kReadyMax> found_{};
 };
 

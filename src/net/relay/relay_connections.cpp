@@ -46,7 +46,7 @@ Result<Descriptor> connect_to_primary(const asio::ip::tcp::endpoint& primary) {
 
 RelayConnections::RelayConnections(asio::io_context& io)
     : loop_(io),
-      poller_(loop_, [this](std::uint64_t tag, Interest ready, bool) { on_ready(tag, ready); }),
+      poller_(loop_, [this](std::uint64_t tag, Interest ready) { on_ready(tag, ready); }),
       buffer_(kRelayCopyBytes) {}
 
 // ---------------------------------------------------------------- handshake
