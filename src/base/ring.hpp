@@ -45,6 +45,7 @@ class Ring {
     if (is_long() && chunks_[slot / kChunk] == nullptr) chunks_[slot / kChunk] = new T[kChunk];
     in_slot(slot) = std::move(value);
     ++size_;
+    if (!is_long()) __builtin_prefetch(&slots_[slot_of(size_ + 1)]);
   }
 
   void pop_front() { erase(0); }

@@ -26,7 +26,9 @@ class StagedWriter {
   }
   void varint(std::uint64_t value) {
     make_room(kVarintMax);
-    for (; value >= 0x80U; value >>= 7U) put(value | 0x80U);
+    std::size_t size = size_;  // The member would be stored and loaded for each byte.
+    for (; value >= 0x80U; value >>= 7U) staged_[size++] = static_cast<char>(value | 0x80U);
+    size_ = size;
     put(value);
   }
   void varint_bytes(ByteView value);

@@ -1,5 +1,6 @@
 // The hub's output path: from the core's outputs to bytes in an outbox, and on to the socket.
 #include "base/ensure.hpp"
+#include "base/prefetch.hpp"
 #include "mqtt/encode.hpp"
 #include "net/hub.hpp"
 #include "net/mount_point.hpp"
@@ -27,6 +28,10 @@ void Hub::execute(Outputs&& outputs) {
 
 void Hub::execute(ClientSocket& socket, Output& output, const Outputs& outputs) {
   if (const auto* delivery = std::get_if<Deliver>(&output.action)) {
+    if (delivery->body + 4 < outputs.bodies.size()) {
+      prefetch(outputs.bodies[delivery->body + 4].get());
+      prefetch_bytes(outputs.bodies[delivery->body + 2]->payload);
+    }
     deliver(socket, *delivery, outputs.bodies[delivery->body]);
   } else if (const auto* ack = std::get_if<mqtt::Ack>(&output.action)) {
     send_ack(socket, *ack);

@@ -1,6 +1,7 @@
 #include "session/outgoing.hpp"
 
 #include "base/ensure.hpp"
+#include "base/prefetch.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -18,21 +19,20 @@ std::uint32_t steps_between(std::uint16_t from, std::uint16_t to) {
 
 }  // namespace
 
-std::optional<std::size_t> Outgoing::find_inflight(std::uint16_t packet_id) const {
-  if (inflight_ == 0) return std::nullopt;
+std::size_t Outgoing::inflight_index(std::uint16_t packet_id) const {
+  // A standby checks that each new id is free. That must not cost a scan of the window.
+  if (inflight_ == 0 || is_known_free(packet_id)) return inflight_;
   const std::uint16_t oldest = deliveries_[0].packet_id;
   if (packet_id == oldest) return 0;
   // Ids are assigned consecutively, so the delivery's index is at most its id's distance from the
   // oldest id.
   const std::size_t likely = std::min(steps_between(oldest, packet_id), inflight_ - 1);
   if (deliveries_[likely].packet_id == packet_id) return likely;
-  // A standby checks that each new id is free. That must not cost a scan of the window.
-  if (is_known_free(packet_id)) return std::nullopt;
   for (std::size_t i = likely; i-- > 0;)
     if (deliveries_[i].packet_id == packet_id) return i;
   for (std::size_t i = likely + 1; i < inflight_; ++i)
     if (deliveries_[i].packet_id == packet_id) return i;
-  return std::nullopt;
+  return inflight_;
 }
 
 std::size_t Outgoing::first_from(std::uint64_t sequence) const {
@@ -188,6 +188,11 @@ DeliveryEntry Outgoing::remove(std::size_t i) {
   if (!packed) deliveries_.erase(i);
   if (i < inflight_) {
     --inflight_;
+    // Acknowledgements come in order, and each one frees a message.
+    if (inflight_ > 4) prefetch(&deliveries_[4]);
+    if (inflight_ > 2) prefetch(deliveries_[2].stored);
+    if (inflight_ > 0 && deliveries_[0].stored != nullptr)
+      prefetch(deliveries_[0].stored->body.get());
   } else {
     queued_bytes_ -= removed.view().size();
   }

@@ -28,7 +28,10 @@ class Outgoing {
     return backlog_->packed[i - deliveries_.size()];
   }
   // Return the index of the delivery with this packet id or sequence, if there is one.
-  [[nodiscard]] std::optional<std::size_t> find_inflight(std::uint16_t packet_id) const;
+  [[nodiscard]] std::optional<std::size_t> find_inflight(std::uint16_t packet_id) const {
+    const std::size_t i = inflight_index(packet_id);
+    return i < inflight_ ? std::optional(i) : std::nullopt;
+  }
   [[nodiscard]] std::optional<std::size_t> find(std::uint64_t sequence) const;
   // Returns the index of the first delivery with this sequence or a later one, or size().
   [[nodiscard]] std::size_t first_from(std::uint64_t sequence) const;
@@ -83,6 +86,8 @@ class Outgoing {
     PackedQueue packed;
   };
 
+  // Returns inflight_ if the id is free. g++ would return an optional through memory.
+  [[nodiscard]] std::size_t inflight_index(std::uint16_t packet_id) const;
   // Returns true if the id is certainly free, and false if it may be in flight.
   [[nodiscard]] bool is_known_free(std::uint16_t id) const;
   void note_packet_id(std::uint16_t id);       // Records the id of a delivery that goes in flight.

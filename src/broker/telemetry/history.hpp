@@ -112,6 +112,7 @@ class History {
   // Returns the next event for the caller to fill in. It overwrites the oldest.
   HistoryEvent& append() {
     if (appended_ <= mask_) grow();
+    __builtin_prefetch(events_.data() + ((appended_ + 8) & mask_));
     return events_[appended_++ & mask_];
   }
   // Stores up to kTextMax bytes of the text and returns their position.
