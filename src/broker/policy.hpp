@@ -32,6 +32,7 @@ class TopicChoice {
     tree_.add_topic(filter, RuleKind::read, static_cast<std::uint32_t>(values_.size()));
     values_.push_back(value);
   }
+  [[nodiscard]] bool empty() const { return values_.empty(); }
   [[nodiscard]] Value find(std::string_view topic, Value otherwise) const {
     return values_.empty() ? otherwise : look_up(topic, otherwise);
   }
@@ -71,6 +72,9 @@ class AckPolicy {
   // Returns whether a rule exempts the message from the commit window.
   [[nodiscard]] bool is_immediate(std::string_view topic, std::string_view user) const {
     return immediate_topics_.find(topic, false) || immediate_users_.contains(user);
+  }
+  [[nodiscard]] bool has_immediate() const {
+    return !immediate_topics_.empty() || !immediate_users_.empty();
   }
 
  private:

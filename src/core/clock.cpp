@@ -32,6 +32,12 @@ Instant Clock::now() const {
   return {(boot_time_ + read_clock(CLOCK_BOOTTIME)) / 1ms + first_ahead_.count()};
 }
 
+Nanoseconds Clock::until(Instant at) const {
+  const Nanoseconds exact = boot_time_ + read_clock(CLOCK_BOOTTIME) + first_ahead_;
+  const Milliseconds left = at - Instant{exact / 1ms};
+  return left <= 0ms ? 0ns : left - exact % 1ms;
+}
+
 Milliseconds Clock::ahead() const {
   return first_ahead_ + std::chrono::duration_cast<Milliseconds>(boot_time_ - boot_time());
 }

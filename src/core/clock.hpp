@@ -14,6 +14,8 @@ class Clock {
  public:
   explicit Clock(Milliseconds ahead = 0ms);
   [[nodiscard]] Instant now() const;
+  // Returns the time until now() reaches `at`, or zero if it has.
+  [[nodiscard]] Nanoseconds until(Instant at) const;
   // Returns log time minus the current wall time.
   [[nodiscard]] Milliseconds ahead() const;
   [[nodiscard]] Instant wall() const { return now() - ahead(); }

@@ -58,6 +58,8 @@ void Primary::start(Instant now) {
 
 void Primary::step(Event&& event, Instant now) {
   const bool is_traffic = is_message_traffic(event);
+  if (std::holds_alternative<Forwarded>(event) || std::holds_alternative<Receiving>(event))
+    coalescing_.note_urgent(now);
   const std::uint64_t changes = effects_.record.count();
   broker_.step(std::move(event), now, effects_);
   // A DISCONNECT gets no response, but its will must not come back after a power loss.
@@ -81,9 +83,13 @@ Instant Primary::draft_due() const {
 
 std::optional<Record> Primary::seal(Instant now, bool at_once) {
   if (!frozen_ && !is_between_pages()) broker_.retry_blocked(now, effects_);
-  ++broker_.context().telemetry.counters.batches;
-  Outputs& free = effects_.at(CommitLevel::memory);
-  if (!free.empty()) ready_.push_back(take_all(free));
+  auto& counters = broker_.context().telemetry.counters;
+  ++counters.batches;
+  coalescing_.update(now, counters.messages_received[1] + counters.messages_received[2]);
+  if (Outputs& free = effects_.at(CommitLevel::memory); !free.empty()) {
+    free.bodies.empty() ? coalescing_.note_request() : coalescing_.note_urgent(now);
+    ready_.push_back(take_all(free));
+  }
   if (broker_.is_broadcasting()) return std::nullopt;
   if (frozen_) {
     has_dropped_changes_ = has_dropped_changes_ || !effects_.record.empty();
@@ -99,10 +105,10 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
       wait_only_for(position_.lsn, outputs, broker_.context().clients.connections);
   } else {
     draft_since_ = std::min(draft_since_, now);
-    const bool defers = !at_once && !round && held <= effects_.gathered_count &&
-                        held < kDeferOutputsMax && effects_.record.size() < kDeferBytesMax &&
-                        now < draft_due();
-    if (defers) return std::nullopt;
+    const bool may_wait = held <= effects_.gathered_count && held < kDeferOutputsMax &&
+                          effects_.record.size() < kDeferBytesMax;
+    if (may_wait && !at_once && !round && now < draft_due()) return std::nullopt;
+    if (!may_wait) coalescing_.note_request();
     record = effects_.record.seal(position_, term_, now);
     position_ = record->position;
     effects_.next_lsn = position_.lsn + 1;
@@ -117,6 +123,11 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
   hold_outputs();
   if (round) materialiser_.collect(position_, now, slice_is_over());
   return record;
+}
+
+bool Primary::may_coalesce(Instant now) const {
+  return coalescing_.is_on() && now < window_end_ && gate_.held_count() == 0 &&
+         !broker_.context().policy.ack.has_immediate();
 }
 
 // If the batch has no record, its outputs wait for the previous one.

@@ -9,6 +9,7 @@
 
 #include "broker/broker.hpp"
 #include "config/buffer_sizes.hpp"
+#include "core/coalescing.hpp"
 #include "core/gate.hpp"
 #include "core/materialiser.hpp"
 
@@ -54,8 +55,12 @@ class Primary {
   // Returns the end of the commit window if messages have waited for the previous one, and never
   // otherwise. A timer for that time is unlikely to be set again.
   [[nodiscard]] Instant expected_seal(Instant now) const {
-    return was_window_used_ && now < window_end_ ? window_end_ : Instant::never();
+    const bool is_used = was_window_used_ || coalescing_.is_on();
+    return is_used && now < window_end_ ? window_end_ : Instant::never();
   }
+  // Returns whether input may stay unread until expected_seal(); see Coalescing.
+  [[nodiscard]] bool may_coalesce(Instant now) const;
+  Coalescing& coalescing() { return coalescing_; }
   // Sets whether commits currently sync the disk, which selects the commit window.
   void set_syncing(bool syncs) { syncs_ = syncs; }
   // Suspends timers and sealing, so that the peer can take over at this position. Outputs are still
@@ -107,6 +112,7 @@ class Primary {
   Broker broker_;
   Effects effects_;
   Gate gate_;
+  Coalescing coalescing_;
   Materialiser materialiser_;
   Term term_;
   Position position_;

@@ -2,11 +2,14 @@
 
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
+#include "base/prefetch.hpp"
 #include "core/split_outputs.hpp"
 #include "store/damage_report.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <span>
+#include <thread>
 #include <utility>
 
 #include <asio/post.hpp>
@@ -36,6 +39,15 @@ void report_absent(const std::vector<MessageId>& absent, const State& state, Dam
       damage.report_permanent(fmt::format("message {} is missing from the tables", number(id)));
 }
 
+// Each pointer is followed one event after its own prefetch.
+[[gnu::always_inline]] inline void prefetch_events(std::span<const Event> next) {
+  if (next.size() < 4) return;
+  prefetch(&next[3]);
+  if (const auto* routed = std::get_if<ReceivedOnRoute>(&next[2])) prefetch(routed->message.get());
+  if (const auto* routed = std::get_if<ReceivedOnRoute>(&next[1]))
+    prefetch_bytes(routed->message->payload);
+}
+
 }  // namespace
 
 template <class Value>
@@ -60,7 +72,7 @@ void Runner::lead(const Config& config, Role role) {
       role_->store, config,
       Committer::Callbacks{
           [this](Lsn written, Lsn flushed) {
-            if (progress_.report(written, flushed)) post([](Primary&, Instant) {});
+            if (progress_.report(written, flushed)) post(nullptr);
           },
           [this] { post([](Primary& p, Instant) { p.tables_written(); }); }, role_->archived,
           [this] { return std::min(followed_.load(), site_followed_.load()); },
@@ -97,16 +109,17 @@ void Runner::post(Closure closure, std::function<void()> otherwise) {
 
 void Runner::run_events(std::uint8_t sink, std::vector<Event>& events) {
   begin_step();
-  const bool is_busy = pause_.count() > 0 || batches_.has_any();
+  const bool is_busy =
+      pause_.count() > 0 || batches_.has_mail || (batches_.has_drained() && !is_coalescing_);
   if (is_busy || role_->feed.switchover().is_under_way()) {
     batches_.has_mail = true;  // At once, so that later events do not overtake these.
     return put_events(sink, events);
   }
   const std::size_t count = events.size();
-  batches_.drain();
+  if (!batches_.has_drained()) batches_.drain();
   batches_.drained.push_back({sink, true, std::exchange(events, {})});
   role_->primary.broker().context().ongoing.events_until = clock_.now();
-  run_slice();
+  if (!is_coalescing_) run_slice();
   events.reserve(count);
 }
 
@@ -123,7 +136,7 @@ void Runner::loop(Milliseconds long_step, LongStep on_long_step) {
     if (pause_.count() > 0) {
       serve_others();
     } else if (!has_work()) {
-      io_.run_one();
+      wait_for_work();
     } else if (role_ && !retired_) {
       run_slice();
     } else {
@@ -166,6 +179,22 @@ void Runner::serve_others() {
   const auto until = std::chrono::steady_clock::now() + pause_;
   while (io_.poll_one() > 0 && std::chrono::steady_clock::now() < until) end_step();
   pause_ = {};
+}
+
+// The timer is set for the end of the commit window at the latest, so a sleep never extends that.
+void Runner::wait_for_work() {
+  if (!role_ || retired_ || !role_->primary.may_coalesce(clock_.now())) {
+    io_.run_one();
+  } else if (io_.poll_one() == 0) {
+    std::this_thread::sleep_until(
+        std::min(timer_.expiry(), std::chrono::steady_clock::now() + Coalescing::kSleepMax));
+    begin_step();
+    is_coalescing_ = true;
+    // Asio runs the handlers of all ready sockets before that of the timer.
+    for (const TimeSlice slice; !timer_at_.is_never() && !slice.is_over() && io_.poll_one() > 0;)
+      end_step();
+    is_coalescing_ = false;
+  }
 }
 
 void Runner::reject_pending() {
@@ -228,6 +257,7 @@ void Runner::step_events(Instant now) {
       ++batches_.next;
       continue;
     }
+    prefetch_events(std::span(batch.events).subspan(next_event_));
     step(batch.events[next_event_++], now);
     if (batch.counted) {
       ++unreported_events_[batch.sink];
@@ -246,7 +276,10 @@ void Runner::run_closures(Instant now) {
   if (!closures_.has_drained()) closures_.drain();
   slice_ = {};
   while (closures_.has_drained() && !role_->primary.is_between_pages()) {
-    std::exchange(closures_.drained[closures_.next++], {}).closure(role_->primary, now);
+    const Posted posted = std::exchange(closures_.drained[closures_.next++], {});
+    if (!posted.closure) continue;
+    role_->primary.coalescing().note_request();
+    posted.closure(role_->primary, now);
     if (slice_.is_over()) return;
   }
 }
@@ -387,7 +420,7 @@ void Runner::set_timer(Instant now) {
       std::min({tick_at, role_->primary.expected_seal(now), role_->feed.next_due()});
   if (due.is_never() || (due >= timer_at_ && (timer_at_ > now || due <= now))) return;
   timer_at_ = due;
-  timer_.expires_after(std::max(0ms, due - now));
+  timer_.expires_after(clock_.until(due));
   timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;  // It was rearmed.
     begin_step();

@@ -120,7 +120,7 @@ class Runner {
     std::vector<Event> events;
   };
   struct Posted {
-    Closure closure;
+    Closure closure;  // Null if only the log has made progress.
     std::function<void()> otherwise;
   };
 
@@ -144,6 +144,7 @@ class Runner {
   void end_step();
   void blame(std::string_view operation, Instant began);
   void serve_others();
+  void wait_for_work();
   void reject_pending();
   void step_events(Instant now);
   void run_closures(Instant now);
@@ -173,6 +174,7 @@ class Runner {
   std::size_t next_event_ = 0;  // Index in the next batch.
   Backlog<Posted> closures_;
   bool tick_is_due_ = false;
+  bool is_coalescing_ = false;  // The input of a sleep is being read into one batch.
   TimeSlice slice_;
   std::optional<StepTimer> step_timer_;  // Set by loop().
   Milliseconds long_step_ = Milliseconds::max();

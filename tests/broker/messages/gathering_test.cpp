@@ -169,3 +169,40 @@ TEST_CASE("the record of a DISCONNECT is awaited, although no client waits for i
   REQUIRE(plant.primary->position().lsn == before + 1);
   CHECK(plant.primary->awaited().last == before + 1);
 }
+
+TEST_CASE("input stays unread only within a window, and while nothing would be late") {
+  Config config = quiet();
+  const auto begin_window = [](Plant& plant) {
+    for (std::uint32_t burst = 0; burst < 6; ++burst) {
+      plant.pass(100ms);
+      for (int i = 0; i < 60; ++i)
+        plant.primary->step(Received{make_connection_id(0, 1, 1 + burst % 3),
+                                     message("t", "x", 1, ++plant.packet_id)},
+                            plant.now);
+      plant.pass(0ms);
+    }
+    return plant.primary->may_coalesce(plant.now);
+  };
+  Plant plant(config);
+  REQUIRE(begin_window(plant));
+  SUBCASE("the window ends") {
+    plant.pass(11ms);
+  }
+  SUBCASE("a commit is awaited") {
+    plant.publish(1);
+    REQUIRE(plant.primary->seal(plant.now, true));
+  }
+  SUBCASE("a message is delivered without a commit") {
+    plant.send(2, mqtt::Subscribe{1, {}, {entry("live", 0)}});
+    REQUIRE(plant.primary->may_coalesce(plant.now));
+    REQUIRE(plant.publish(1, "live", 0) >= 1);
+  }
+  SUBCASE("a large packet is arriving") {
+    plant.primary->step(Receiving{make_connection_id(0, 1, 1)}, plant.now);
+  }
+  CHECK_FALSE(plant.primary->may_coalesce(plant.now));
+
+  config.acks.push_back(*parse_ack_rule("immediate topic commands/#"));
+  Plant with_rule(config);
+  CHECK_FALSE(begin_window(with_rule));
+}

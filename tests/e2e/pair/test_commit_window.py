@@ -1,7 +1,11 @@
 """store.commit_window_ms: messages share a commit, and only awaited records are synced at once."""
 
+import pathlib
+import time
+
 from support import wire
 from support.monitoring import ANY_PORT, metrics, value
+from support.pair import as_shipped
 from support.wait import wait_until
 
 WINDOW = "--store.commit_window_ms=1000"
@@ -36,6 +40,34 @@ def test_messages_of_many_devices_share_a_sync_and_survive_a_crash(daemon):
     one.kill()
     one.start()
     assert one.ask("status")["retained"]["count"] == len(devices)
+
+
+def test_a_primary_sleeps_through_the_windows_of_a_steady_load_and_loses_nothing(pair):
+    one = pair(mode="flushed", policy="heartbeat", timing=as_shipped)
+    term = one.primary.status()["term"]
+    devices = [one.connected() for _ in range(400)]
+    core_waits_in = pathlib.Path(f"/proc/{one.primary.process.pid}/wchan")
+    sent = 0
+
+    def sleeps_during_a_round():
+        nonlocal sent
+        began, has_slept = time.monotonic(), False
+        for n, device in enumerate(devices):
+            time.sleep(max(0, began + n / 1000 - time.monotonic()))  # 1,000 messages a second.
+            publish(device, f"plant/{sent + n}")
+            has_slept |= "nanosleep" in core_waits_in.read_text()
+        sent += len(devices)
+        for device in devices:
+            device.expect(wire.PUBACK)
+        return has_slept
+
+    for _ in range(3):
+        wait_until(sleeps_during_a_round, "the core thread to sleep")
+    assert one.primary.status()["term"] == term
+    survivor = one.standby
+    one.primary.kill()
+    wait_until(survivor.leads, "the takeover")
+    assert survivor.status()["retained"]["count"] == sent
 
 
 def test_a_publisher_that_waits_for_each_puback_does_not_wait_for_the_window(daemon):
