@@ -75,7 +75,8 @@ ConfigService::~ConfigService() {
 
 const std::string& ConfigService::problem() const {
   if (!blocker_.empty()) return blocker_;
-  return configuration_.refusal.reason.empty() ? managed_problem_ : configuration_.refusal.reason;
+  if (!configuration_.refusal.reason.empty()) return configuration_.refusal.reason;
+  return managed_problem_.empty() ? unused_problem_ : managed_problem_;
 }
 
 Result<ConfigService::View> ConfigService::read_view() {
@@ -148,8 +149,32 @@ void ConfigService::apply_start_edits() {
       start_edits_at_ = parts_.runner.clock().now() + kStartRetryAfter;
       return;
     }
-    configuration_.has_start_edits = false;
     parts_.log->error("the edits were not applied: {}", lines.error().text);
+    if (has_peer) return send_restrictions();
+    configuration_.has_start_edits = false;
+  });
+}
+
+// A typing error on a standby must not stop the primary's clients. So denials wait until this node
+// leads, and anonymous access lasts until then if there are no users.
+void ConfigService::send_restrictions() {
+  using Edits = std::vector<ItemEdit>;
+  const auto job = [this](const View& view) -> Result<Edits> {
+    Restrictions found = configuration_.restrictions(view.in_force, view.history);
+    found.defer_lockout();
+    if (found.edits.empty()) return found.denials;
+    const std::string& node = view.in_force.settings.config.node_id;
+    return send_to_primary(found.edits, author_of(NodeChangeKind::start, node))
+        .map([&](const Outcome& sent) {
+          configuration_.note_committed(found.edits, sent.version);
+          parts_.log->warn("start: version {} has only the restricting edits", sent.version);
+          return found.denials;
+        });
+  };
+  post<Edits>(job, [this](const Result<Edits>& denials) {
+    if (!denials) parts_.log->error("no restriction was applied: {}", denials.error().text);
+    if (std::exchange(configuration_.has_start_edits, false))
+      configuration_.refusal.denials = denials.value_or(Edits());
   });
 }
 
@@ -177,7 +202,8 @@ void ConfigService::follow() {
 
 Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
   BuiltConfig& in_force = configuration_.in_force;
-  const bool proposes = configuration_.has_start_edits || parts_.entries.version() == 0;
+  const bool proposes = configuration_.has_start_edits || parts_.entries.version() == 0 ||
+                        !configuration_.refusal.denials.empty();
   lead_edits_.clear();
   if (!proposes && stamp_of(parts_.entries) == in_force.stamp) return {};
   const ConfigHistory history(parts_.entries, in_force.contents);
@@ -187,14 +213,8 @@ Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
     worker_.post([old = std::move(built)] {});
   };
   if (proposes) {
-    const auto edits =
-        configuration_.own_edits(configuration_.review(*in_force.local, history), history, false);
-    auto proposal = edits.and_then([&](const std::vector<ItemEdit>& all) {
-      const std::string author = author_of(NodeChangeKind::start, in_force.settings.config.node_id);
-      return propose_config({all, author, parts_.runner.clock().now()}, in_force.local, history,
-                            in_force);
-    });
-    configuration_.refusal = {proposal ? "" : proposal.error().text, !edits};
+    auto proposal =
+        configuration_.propose_at_lead(history, parts_.runner.clock().now(), *parts_.log);
     if (proposal) {
       put_in_force(proposal->built);
       for (const Lines* const lines : {&proposal->setting_lines, &proposal->file_lines})
@@ -215,6 +235,7 @@ Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
 
 void ConfigService::note_lead() {
   configuration_.has_start_edits = false;
+  configuration_.refusal.denials.clear();
   blocker_.clear();
   configuration_.note_committed(std::exchange(lead_edits_, {}), parts_.entries.version());
   review_later();
@@ -229,6 +250,9 @@ Result<std::vector<LocalCopy>> ConfigService::review_files(const View& view, boo
       read_local_config(merged(view.in_force.local->config, loaded.config), skips_large);
   std::vector<LocalCopy> reviewed = configuration_.review(*local, view.history);
   if (!local->is_complete) return reviewed;
+  asio::post(parts_.io, [this, problem = unused_file_problem(reviewed, view.history)] {
+    unused_problem_ = problem;
+  });
   if (const auto edits = edits_of(reviewed, view.history, false); edits && edits->empty())
     asio::post(parts_.io, [this] {
       if (configuration_.refusal.is_about_copies) configuration_.refusal = {};
@@ -289,7 +313,7 @@ ConfigSources ConfigService::sources() const {
 Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool force) {
   const auto note = [this](const Error& error, bool is_about_copies) {
     asio::post(parts_.io, [this, error, is_about_copies] {
-      configuration_.refusal = {error.text, is_about_copies};
+      configuration_.refusal = {error.text, is_about_copies, configuration_.refusal.denials};
     });
     return tl::unexpected(error);
   };

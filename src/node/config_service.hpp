@@ -80,7 +80,7 @@ class ConfigService {
 
   // Returns why this node cannot build the newest version and so cannot take over, or "".
   [[nodiscard]] const std::string& blocker() const { return blocker_; }
-  // Returns blocker(), or else why the last reload or a managed file was refused, or "".
+  // Returns blocker(), or else why a reload was refused or a file is not in effect, or "".
   [[nodiscard]] const std::string& problem() const;
 
  private:
@@ -115,6 +115,7 @@ class ConfigService {
   void watch();
   void follow();
   void apply_start_edits();
+  void send_restrictions();
   void review_again(std::chrono::steady_clock::time_point at);
   void poll_managed(Milliseconds delay);
 
@@ -153,6 +154,7 @@ class ConfigService {
   Instant start_edits_at_;            // When to try the edits of the start; never while they run.
   int start_attempts_ = 0;
   std::string managed_problem_;
+  std::string unused_problem_;                       // See unused_file_problem().
   std::string save_error_;                           // The worker's last error in save_bases().
   std::chrono::steady_clock::time_point review_at_;  // The worker reviews no files before this.
   asio::steady_timer timer_;

@@ -97,7 +97,7 @@ ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const Config
       add_diff("this node: ", *base, copy.content);
       add_diff("current: ", *base, in_force);
     } else {
-      add_diff("", in_force, copy.content);
+      add_diff("", in_force, copy.inherited ? copy.inherited : copy.content);
     }
   }
   if (rows.empty())
@@ -142,6 +142,11 @@ Result<ConfigEdits> edits_in_arguments(const ConfigCall& call, const LocalConfig
   if (!edits) return tl::unexpected(std::move(edits.error()));
   if (auto named = check_named(*edits, local, history); !named)
     return tl::unexpected(std::move(named.error()));
+  // A standby of an earlier version unsets each file that it no longer names.
+  if (!node_of_author(text_of(call.arguments, "author")).empty())
+    std::erase_if(*edits, [&history](const ItemEdit& edit) {
+      return !edit.content && history.item(edit.name) != nullptr;
+    });
   ConfigEdits all{std::move(*edits)};
   if (call.command == "config rollback" && accounts_changed_since(history, call.arguments))
     all.notes.emplace_back("not changed: accounts and API tokens are never rolled back");

@@ -88,6 +88,34 @@ Result<std::vector<ItemEdit>> Configuration::own_edits(const std::vector<LocalCo
   return edits;
 }
 
+Restrictions Configuration::restrictions(const BuiltConfig& last, const ConfigHistory& history) {
+  return restrictions_of(review(*last.local, history), history, [&](const auto& edits) {
+    return propose_config({edits, {}, {}}, last.local, history, last).has_value();
+  });
+}
+
+Result<ConfigProposal> Configuration::propose_at_lead(const ConfigHistory& history, Instant now,
+                                                      Logger& log) {
+  const auto propose = [&](const std::vector<ItemEdit>& edits) {
+    return propose_config({edits, author_of(NodeChangeKind::start, node_.id), now}, in_force.local,
+                          history, in_force);
+  };
+  if (!has_start_edits && history.newest() != nullptr) {
+    std::erase_if(refusal.denials, [&history](const ItemEdit& edit) {
+      return history.content(edit.name) && !is_setting(kind_of_item(edit.name));
+    });
+    return propose(refusal.denials);
+  }
+  const auto edits = own_edits(review(*in_force.local, history), history, false);
+  auto proposal = edits.and_then(propose);
+  refusal = {proposal ? "" : proposal.error().text, !edits};
+  if (proposal || history.newest() == nullptr) return proposal;
+  log.error("only edits that restrict access are applied: {}", refusal.reason);
+  Restrictions found = restrictions(in_force, history);
+  found.edits.insert(found.edits.end(), found.denials.begin(), found.denials.end());
+  return propose(found.edits);
+}
+
 ManagedState Configuration::review(const std::string& group, const std::vector<ItemEdit>& files,
                                    const ConfigHistory& history, Instant now) {
   const std::lock_guard lock(mutex_);
@@ -137,7 +165,11 @@ std::string outdated_note(const LocalCopy& reviewed, const ConfigHistory& histor
   if (kind == ItemKind::list)
     return fmt::format("{} of this node is outdated; 'tandemqctl config show' shows {}",
                        reviewed.name, version);
-  if (reviewed.path.empty()) return {};
+  if (reviewed.path.empty() && reviewed.base.empty()) return {};
+  if (reviewed.path.empty())
+    return fmt::format(
+        "{} stays in effect without a file on this node; 'tandemqctl config unset {}' removes it",
+        reviewed.name, setting_of_item(reviewed.name));
   if (!needs_pull(reviewed, history))
     return fmt::format("{} is not used: {} has no {}", reviewed.path, version, reviewed.name);
   return fmt::format(

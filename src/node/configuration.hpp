@@ -8,6 +8,7 @@
 #include "node/built_config.hpp"
 #include "node/managed_files.hpp"
 #include "settings/managed_copies.hpp"
+#include "settings/restrictions.hpp"
 
 #include <functional>
 #include <mutex>
@@ -37,6 +38,8 @@ class Configuration {
   [[nodiscard]] Result<std::vector<ItemEdit>> own_edits(const std::vector<LocalCopy>& reviewed,
                                                         const ConfigHistory& history,
                                                         bool force) const;
+  // Returns the result of restrictions_of() for the files from which `last` was built.
+  Restrictions restrictions(const BuiltConfig& last, const ConfigHistory& history);
   // Returns the result of ManagedCopies::review().
   ManagedState review(const std::string& group, const std::vector<ItemEdit>& files,
                       const ConfigHistory& history, Instant now);
@@ -54,9 +57,14 @@ class Configuration {
   ManagedFiles managed;  // For the configuration worker.
 
   // ---- Core thread.
+  // Returns the version with which this node begins to lead: with the edits of its start, or with
+  // only their restrictions if a file is faulty. Updates `refusal`.
+  Result<ConfigProposal> propose_at_lead(const ConfigHistory& history, Instant now, Logger& log);
+
   struct Refusal {
     std::string reason;            // Empty if the last reload succeeded.
     bool is_about_copies = false;  // A conflict or an unreadable copy, which `config pull` may end.
+    std::vector<ItemEdit> denials{};  // See Restrictions. They wait until this node leads.
   };
   BuiltConfig in_force;
   Refusal refusal;
@@ -77,7 +85,7 @@ class Configuration {
 };
 
 // Returns a note for the operator if this node's file or setting is older than the shared
-// configuration. Returns "" otherwise, and for a file that exists only in the log.
+// configuration. Returns "" otherwise, and for a file that this node has never had.
 std::string outdated_note(const LocalCopy& reviewed, const ConfigHistory& history);
 
 }  // namespace tandemq

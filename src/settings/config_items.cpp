@@ -110,6 +110,16 @@ bool is_replicated(const ConfigOption& option) {
          option.reload == ConfigOption::Reload::live;
 }
 
+std::string_view item_of_setting(std::string_view key) {
+  const auto* const file = std::ranges::find(kGlobalFiles, key, &GlobalFile::key);
+  return file == kGlobalFiles.end() ? "" : file->name;
+}
+
+std::string_view setting_of_item(std::string_view name) {
+  const auto* const file = std::ranges::find(kGlobalFiles, name, &GlobalFile::name);
+  return file == kGlobalFiles.end() ? "" : file->key;
+}
+
 bool is_managed(const Config& config, std::string_view name) {
   return std::ranges::count(split_words(config.managed), name) > 0;
 }

@@ -58,6 +58,10 @@ bool is_secret(std::string_view name, const ItemContent& content);
 // Returns whether the log replicates the option's value, or the content of the file that it names.
 bool is_replicated(const ConfigOption& option);
 
+// Return "acl" for "auth.acl_file" and the reverse, likewise for users and token keys, or else "".
+std::string_view item_of_setting(std::string_view key);
+std::string_view setting_of_item(std::string_view name);
+
 // Returns whether config.managed lists the item.
 bool is_managed(const Config& config, std::string_view name);
 

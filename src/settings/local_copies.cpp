@@ -50,7 +50,7 @@ bool belongs_to_new_certificate(const LocalCopy& copy, const std::vector<LocalCo
   if (kind_of_item(copy.name) != ItemKind::private_key) return false;
   const std::string certificate = copy.name.substr(0, copy.name.find('.')) + ".cert";
   const auto found = std::ranges::find(all, certificate, &LocalCopy::name);
-  return found != all.end() && found->state == CopyState::edited;
+  return found != all.end() && found->state == CopyState::edited && !found->inherited;
 }
 
 // Returns whether the item's newest content came from the other node's own settings. During a
@@ -61,9 +61,14 @@ bool is_from_other_node(const std::string& name, const ConfigHistory& history,
   return !node.is_alone && !author.empty() && author != node.id;
 }
 
-// Encodes a hash as a word that is never empty.
-std::string word_of_hash(const std::string& hash) {
-  return ":" + encode_base64(hash);
+bool is_default(const LocalCopy& copy) {
+  return is_setting(kind_of_item(copy.name)) &&
+         hash_of(item_settings(Config())[copy.name]) == copy.hash;
+}
+
+// Encodes bytes as a word that is never empty.
+std::string base64_word(const std::string& bytes) {
+  return ":" + encode_base64(bytes);
 }
 
 }  // namespace
@@ -77,13 +82,16 @@ std::string_view name_of(CopyState state) {
 Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
                                        const ConfigHistory& history, bool force) {
   std::vector<ItemEdit> edits;
+  const bool forces_unused =
+      force && std::ranges::count(reviewed, CopyState::conflict, &LocalCopy::state) == 0;
   for (const LocalCopy& copy : reviewed) {
     if (copy.state == CopyState::unreadable) return failure("{}: {}", copy.name, copy.error);
     if (copy.state == CopyState::conflict && !force) return failure(conflict_text(copy, history));
-    if (copy.state != CopyState::edited && copy.state != CopyState::conflict &&
-        !belongs_to_new_certificate(copy, reviewed))
+    const bool is_renewed = belongs_to_new_certificate(copy, reviewed);
+    if (copy.state != CopyState::edited && copy.state != CopyState::conflict && !is_renewed &&
+        !(forces_unused && is_unused(copy, history)))
       continue;
-    ItemEdit edit{copy.name, copy.content};
+    ItemEdit edit{copy.name, copy.inherited && !is_renewed ? copy.inherited : copy.content};
     const StoredItem* const item = history.item(copy.name);
     // The log of a standby may be behind, so the primary checks again.
     if (item == nullptr ||
@@ -92,6 +100,11 @@ Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
     edits.push_back(std::move(edit));
   }
   return edits;
+}
+
+bool is_unused(const LocalCopy& reviewed, const ConfigHistory& history) {
+  return reviewed.state == CopyState::outdated && !reviewed.path.empty() &&
+         reviewed.name != kBridgesItem && !can_pull(reviewed, history);
 }
 
 bool needs_pull(const LocalCopy& reviewed, const ConfigHistory& history) {
@@ -106,19 +119,21 @@ LocalCopies::LocalCopies(std::string_view text) {
     std::string offered;
     std::uint64_t first = 0;
     std::uint64_t last = 0;
-    if (!(std::istringstream(std::string(line)) >> name >> first >> last >> hash >> offered))
-      continue;
-    const auto decoded = decode_base64(hash.substr(1));
-    if (decoded)
-      bases_[name] = {*decoded, first, last, decode_base64(offered.substr(1)).value_or("")};
+    std::string path = ":";  // Earlier versions did not save it.
+    std::istringstream words{std::string(line)};
+    if (!(words >> name >> first >> last >> hash >> offered)) continue;
+    words >> path;
+    if (const auto decoded = decode_base64(hash.substr(1)))
+      bases_[name] = {*decoded, first, last, decode_base64(offered.substr(1)).value_or(""),
+                      decode_base64(path.substr(1)).value_or("")};
   }
 }
 
 std::string LocalCopies::to_text() const {
   std::string text;
   for (const auto& [name, base] : bases_)
-    text += fmt::format("{} {} {} {} {}\n", name, base.first, base.last, word_of_hash(base.hash),
-                        word_of_hash(base.offered));
+    text += fmt::format("{} {} {} {} {} {}\n", name, base.first, base.last, base64_word(base.hash),
+                        base64_word(base.offered), base64_word(base.path));
   return text;
 }
 
@@ -126,9 +141,57 @@ void LocalCopies::review(std::vector<LocalCopy>& copies, const ConfigHistory& hi
                          const ReviewingNode& node) {
   for (LocalCopy& copy : copies) {
     copy.state = review(copy, history, node);
-    if (const auto base = bases_.find(copy.name); base != bases_.end())
-      copy.base = base->second.hash;
+    if (const std::string former = former_name(copy, copies, history); !former.empty())
+      inherit(copy, former, history);
+    const auto base = bases_.find(copy.name);
+    if (base == bases_.end()) continue;
+    copy.base = base->second.hash;
+    if (!copy.path.empty()) base->second.path = copy.path;
   }
+  // Token keys that stay in effect without their line keep their issuer and audience too.
+  const auto keys = std::ranges::find(copies, item_of_setting("auth.jwt_keys"), &LocalCopy::name);
+  if (keys == copies.end() || !keys->path.empty() || keys->base.empty()) return;
+  for (LocalCopy& copy : copies)
+    if (copy.name.starts_with("auth.jwt_") && copy.state == CopyState::edited && is_default(copy) &&
+        history.item(copy.name) != nullptr)
+      copy.state = CopyState::outdated;
+}
+
+std::string LocalCopies::former_name(const LocalCopy& copy, const std::vector<LocalCopy>& all,
+                                     const ConfigHistory& history) const {
+  if (copy.path.empty() || !copy.content || copy.is_managed || history.newest() == nullptr)
+    return {};
+  const auto changed_in = [&history](const std::string& name) {
+    return history.item(name) == nullptr ? 0 : changes_of(history, {name}).back().version;
+  };
+  const StoredItem* const own = history.item(copy.name);
+  std::string newest = copy.name;
+  for (const auto& [name, item] : history.newest()->items) {
+    const auto named = std::ranges::find(all, name, &LocalCopy::name);
+    if (item.hash.empty() || (named != all.end() && (named->content || own != nullptr))) continue;
+    // Without a saved path, as on a new disk, only its content identifies the file.
+    const auto base = bases_.find(name);
+    const bool is_same_file =
+        base != bases_.end() && !base->second.path.empty()
+            ? base->second.path == copy.path
+            : own == nullptr && named == all.end() && history.last_with(name, copy.hash) != nullptr;
+    if (is_same_file && kind_of_item(name) == kind_of_item(copy.name) &&
+        changed_in(name) > changed_in(newest))
+      newest = name;
+  }
+  if (newest == copy.name || (own != nullptr && own->hash == history.item(newest)->hash)) return {};
+  return newest;
+}
+
+// An edit that is valid for the former item replaces the content as usual.
+void LocalCopies::inherit(LocalCopy& copy, const std::string& former,
+                          const ConfigHistory& history) {
+  copy.state = CopyState::edited;
+  if (review(LocalCopy{former, copy.path, copy.content, copy.hash}, history, {}) ==
+      CopyState::edited)
+    return;
+  copy.inherited = history.content(former);
+  bases_[copy.name] = {.hash = bases_[former].hash, .inherited = history.item(former)->hash};
 }
 
 CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& history,
@@ -151,6 +214,9 @@ CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& histor
   // and nor does a version that lacks the item, because it is older or a repair has lost a block.
   if (copy.name == kBridgesItem && !copy.content && history.newest() != nullptr)
     return move_base(history.newest(), CopyState::current);
+  // The primary may have an earlier release, which would refuse a setting that it does not know.
+  if (item == nullptr && history.newest() != nullptr && is_default(copy))
+    return move_base(nullptr, CopyState::current);
   if (item == nullptr) return move_base(nullptr, CopyState::edited);
   // After a restore or a diverged log, the number may belong to another version.
   const ConfigVersion* const first = history.find(base.first);
@@ -171,6 +237,7 @@ CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& histor
     return CopyState::current;
   }
   if (copy.is_managed) return move_base(nullptr, CopyState::managed);
+  if (!copy.content) return CopyState::outdated;
   if (copy.is_variable &&
       ((!is_new && base.hash != copy.hash) || !is_from_other_node(copy.name, history, node))) {
     if (is_new) base.hash = copy.hash;
@@ -190,7 +257,9 @@ CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& histor
 void LocalCopies::note_committed(const std::vector<ItemEdit>& edits, std::uint64_t version) {
   for (const ItemEdit& edit : edits) {
     Base& base = bases_[edit.name];  // Its offer stays, because a pull may still be running.
-    base.hash = hash_of(edit.content);
+    const std::string hash = hash_of(edit.content);
+    if (std::exchange(base.inherited, {}) == hash && edit.content) continue;  // Not the file's.
+    base.hash = hash;
     base.first = base.last = version;
   }
 }

@@ -14,7 +14,11 @@
 // Single values, certificates, their keys and OCSP responses are replaced, not edited, so new
 // content for them never conflicts. Nor does a setting in an environment variable, which also wins
 // over a command and over this node's earlier value, even without a base. A managed file that
-// differs is left to ManagedCopies. Pure; the owner saves to_text() after each change.
+// differs is left to ManagedCopies. A node that stops naming a file never unsets its item.
+//
+// A listener's items are named after its port. If a file's name changes, the new item inherits the
+// content of the old one, because the file may be outdated.
+// Pure; the owner saves to_text() after each change.
 #pragma once
 
 #include "base/result.hpp"
@@ -48,11 +52,13 @@ struct LocalCopy {
   std::string base{};            // The hash of the base; set by review().
   bool is_managed = false;       // Whether config.managed lists the item.
   bool is_variable = false;      // Whether an environment variable gives the setting.
+  ItemContent inherited{};       // If review() sets it, the edit has this instead of `content`.
 };
 std::string_view name_of(LocalCopy::State state);
 
 // Returns the edits that a reload commits: those of the node's files and settings that were edited.
 // Fails if one is unreadable, or if one conflicts with the log and `force` is not set.
+// If there is no conflict, `force` applies the unused files.
 Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
                                        const ConfigHistory& history, bool force);
 
@@ -83,15 +89,23 @@ class LocalCopies {
     // The first and the last version that the copy was seen to equal. 0: unknown.
     std::uint64_t first = 0;
     std::uint64_t last = 0;
-    std::string offered{};  // See offer().
+    std::string offered{};    // See offer().
+    std::string path{};       // The file that had this name last. Empty: unknown.
+    std::string inherited{};  // The hash of LocalCopy::inherited. Not saved.
   };
 
   LocalCopy::State review(const LocalCopy& copy, const ConfigHistory& history,
                           const ReviewingNode& node);
+  // Returns the item that has newer content for this file under a name that is not in `all`, or "".
+  [[nodiscard]] std::string former_name(const LocalCopy& copy, const std::vector<LocalCopy>& all,
+                                        const ConfigHistory& history) const;
+  void inherit(LocalCopy& copy, const std::string& former, const ConfigHistory& history);
 
   std::map<std::string, Base, std::less<>> bases_;
 };
 
+// Returns whether the node names an unedited file of users, rules or keys whose item is unset.
+bool is_unused(const LocalCopy& reviewed, const ConfigHistory& history);
 // Returns whether `config pull` would write the file without being told to discard edits.
 bool needs_pull(const LocalCopy& reviewed, const ConfigHistory& history);
 

@@ -62,6 +62,8 @@ Result<SettingEdit> edit_setting(const Config& active, const Config& own, std::s
     return failure("There is no setting '{}'.{}", key,
                    nearest.empty() ? "" : fmt::format(" Did you mean '{}'?", nearest));
   }
+  if (const std::string_view item = item_of_setting(key); !item.empty() && values.empty())
+    return SettingEdit{{std::string(item), nullptr}, {}};
   if (std::string refusal = setting_refusal(own, *option); !refusal.empty())
     return failure(std::move(refusal));
   Config next = active;

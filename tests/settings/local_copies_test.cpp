@@ -107,7 +107,7 @@ TEST_CASE_FIXTURE(Copies, "a node without bridge.file unsets the bridges only in
   CHECK(all[0].state == Copy::current);
 }
 
-TEST_CASE_FIXTURE(Copies, "a managed file can be removed a second time") {
+TEST_CASE_FIXTURE(Copies, "a node that stops naming a managed file does not unset it") {
   const ItemContent strict = make_content("strict");
   const auto state_of = [&](const ItemContent& content) {
     std::vector<LocalCopy> all = {{"acl", content ? "/acl" : "", content, hash_of(content)}};
@@ -121,7 +121,7 @@ TEST_CASE_FIXTURE(Copies, "a managed file can be removed a second time") {
     CHECK(state_of(strict) == Copy::managed);
     commit("acl", "strict");
     CHECK(state_of(strict) == Copy::current);
-    CHECK(state_of(nullptr) == Copy::edited);
+    CHECK(state_of(nullptr) == Copy::outdated);
   }
 }
 

@@ -46,7 +46,8 @@ constexpr Command kConfigCommands[] = {
     {.name = "config unset",
      .group = Group::settings,
      .description = "Returns a shared setting to its default on both nodes. This also overrides a "
-                    "line in tandemq.conf, until you edit it.",
+                    "line in tandemq.conf, until you edit it. With auth.password_file, "
+                    "auth.acl_file or auth.jwt_keys, it removes all users, rules or keys.",
      .effect = Effect::configures,
      .response = Response::rows,
      .arguments = {kSettingKey, kDryRun, kIfVersion, kAuthor},

@@ -232,7 +232,9 @@ def test_a_file_that_only_one_node_names_is_in_force_on_both(plant):
     a, b = plant.a, plant.b
     conf = plant.file(b, "tandemq.conf")
     conf.write_text(conf.read_text().replace("auth.acl_file", "# auth.acl_file"))
-    assert "unset, so all topics are open" in reload(b)
+    assert "acl stays in effect without a file" in reload(b)
+    assert "unset, so all topics are open" in ctl_of(b).text("config", "unset", "auth.acl_file")
+    wait_until(lambda: refusals(a), "the unused file to be a problem", a.text)
     assert value(a, "auth.acl_file") == ""
     plant.file(a, "acl").write_text(STRICT_RULES)
     reload(a, "--force")
