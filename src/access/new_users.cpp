@@ -23,6 +23,12 @@ bool has_plain_password(const PlainUsers::value_type& entry) {
   return find_password_hash(entry.second) != 0;
 }
 
+// Returns whether the text may be a bare SHA-1 or SHA-2 digest. Generated passwords are shorter.
+bool looks_like_hex_digest(std::string_view text) {
+  const std::size_t size = decode_hex(trim(take_until(text, ':'))).value_or("").size();
+  return size == 20 || size == 32 || size == 48 || size == 64;
+}
+
 }  // namespace
 
 Result<HashedUser> hash_user(std::string_view user, std::string_view password, bool is_scram,
@@ -56,6 +62,12 @@ Result<ImportedUsers> import_users(std::string_view text, bool is_preview,
   if (const auto read = add_user_lines(text, users); !read)
     return failure("The users cannot be imported: {}.", read.error().text);
   if (users.empty()) return failure("The text has no line with NAME:PASSWORD or NAME:HASH.");
+  for (const auto& [user, password] : users)
+    if (looks_like_hex_digest(password))
+      return failure(
+          "The password of {} looks like a hash in hexadecimal, which is not supported. If it is "
+          "a password, use 'passwd set', or hash the file first with 'mosquitto_passwd -U FILE'.",
+          tandemq::in_quotes(user));
   const auto plain = static_cast<std::size_t>(std::ranges::count_if(users, has_plain_password));
   if (plain > kImportedPlainMax)
     return failure(

@@ -6,6 +6,8 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 
+#include <algorithm>
+
 namespace tandemq {
 namespace {
 
@@ -14,6 +16,24 @@ constexpr std::size_t kDerivedSaltSize = 16;
 
 bool is_password_hash(std::string_view password) {
   return find_password_hash(password) == 0;
+}
+
+// Returns whether the text has the form of any program's password hash, even in quotes or followed
+// by more fields, as in /etc/shadow.
+bool looks_like_hash(std::string_view text) {
+  constexpr std::size_t kDigestSizeMin = 22;  // 128 bits in base64.
+  const std::string lower = to_lower(trim(text, " \t\"'!"));
+  const auto is_digest = [](const std::string& field) {
+    return field.size() >= kDigestSizeMin && is_alphanumeric_or("+/=._-", field);
+  };
+  if (std::ranges::none_of(split_words(lower, "$:{}* \t"), is_digest)) return false;
+  for (const std::string_view scheme :
+       {"pbkdf2", "scrypt", "bcrypt", "argon2", "scram-", "sha1", "sha256", "sha512", "md5"})
+    if (lower.starts_with(scheme) && lower.find_first_of("$:") != std::string::npos) return true;
+  for (const std::string_view mark : {"md5", "*"})  // PostgreSQL and MySQL.
+    if (lower.starts_with(mark) && decode_hex(lower.substr(mark.size()))) return true;
+  if (lower.starts_with('{')) return lower.find('}') < kDigestSizeMin;  // LDAP.
+  return lower.starts_with('$') && lower.find('$', 1) < kDigestSizeMin;
 }
 
 Result<void> add_plain_user(std::string_view entry, PlainUsers& users) {
@@ -26,6 +46,10 @@ Result<void> add_plain_user(std::string_view entry, PlainUsers& users) {
         "with '#' or end with white space");
   if (is_password_hash(password) && !PasswordFile::parse(entry))
     return failure("the password begins like a hash, but is not a valid one");
+  if (!is_password_hash(password) && looks_like_hash(password))
+    return failure(
+        "the password looks like a hash, but only $6$, $7$, $argon2id$ and $scram-sha-256$ "
+        "directly after the colon are supported");
   if (!users.emplace(user, password).second) return failure("the user is listed twice");
   return {};
 }

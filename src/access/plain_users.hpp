@@ -1,5 +1,6 @@
 // plain_users: turns a list of NAME:PASSWORD entries, as in TANDEMQ_USERS and users.file, into a
 // password file. A PASSWORD that begins like a hash of a password file is taken as that hash.
+// Any other hash is refused, because it would otherwise become the password.
 // Errors give the position of an entry and quote nothing, because any part of a malformed entry may
 // be a password. Pure.
 #pragma once

@@ -62,3 +62,11 @@ TEST_CASE("a wrong import names the line and quotes no password") {
   CHECK(import_users(many, true, counting_bytes()).has_value());
   CHECK(error_of(many + "last:x\n").starts_with("201 passwords are not hashed"));
 }
+
+TEST_CASE("an import refuses hexadecimal text that is as long as a SHA digest") {
+  for (std::size_t size = 1; size <= 130; ++size) {
+    const bool is_digest = size == 40 || size == 64 || size == 96 || size == 128;
+    const std::string line = std::string("anna:").append(size, 'f');
+    CHECK(import_users(line, true, counting_bytes()).has_value() != is_digest);
+  }
+}

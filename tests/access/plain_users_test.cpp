@@ -59,4 +59,29 @@ TEST_CASE("two nodes derive the same password file, and hash only what has chang
   CHECK_FALSE(first.hash(users, 0).value().has_value());
 }
 
+TEST_CASE("the hash of another program never becomes a password") {
+  for (const char* const head :
+       {"PBKDF2$sha512$100000$salt$", "pbkdf2_sha256$600000$salt$", "pbkdf2:sha256:1000$salt$",
+        "$2y$10$", "$1$salt$", "$5$salt$", "$6$salt$", "$apr1$salt$", "$y$j9T$salt$", "$P$",
+        "$argon2i$v=19$m=16,t=2,p=1$salt$", "SCRAM-SHA-256$4096:salt$", "{SSHA}", "md5", "*"})
+    for (const char* const wrapper : {"", " ", "\"", "!"})
+      for (std::size_t size = 22; size <= 128; size += 2) {
+        const std::string line =
+            std::string("anna:").append(wrapper).append(head).append(size, 'a').append(wrapper);
+        CAPTURE(line);
+        PlainUsers users;
+        const auto added = add_user_lines(line, users);
+        REQUIRE_FALSE(added.has_value());
+        CHECK(added.error().text.find("like a hash") != std::string::npos);
+        CHECK(added.error().text.find("aaaa") == std::string::npos);
+      }
+}
+
+TEST_CASE("punctuation or length alone does not make a password a hash") {
+  for (const char* const entry :
+       {"a:pa$$word", "a:$ecret$", "a:{x}y", "a:sha256:x", "a:$correct-horse-battery-staple",
+        "a:0123456789abcdef0123456789abcdef", "a:{01234567-89ab-cdef-0123-456789abcdef}"})
+    CHECK(error_of_words(entry) == "none");
+}
+
 }  // namespace tandemq
