@@ -2,18 +2,15 @@
 
 #include "base/fmt.hpp"
 #include "bridge/bridge_topics.hpp"
-#include "topic/name.hpp"
 
 #include <algorithm>
 
 namespace tandemq {
 
 bool has_round_trip_topics(const std::vector<BridgeTopic>& rows) {
-  return std::ranges::any_of(rows, [&rows](const BridgeTopic& out) {
-    return goes_out(out) && std::ranges::any_of(rows, [&out](const BridgeTopic& in) {
-             return comes_in(in) &&
-                    intersection(out.remote_prefix + out.filter, in.remote_prefix + in.filter);
-           });
+  const BridgeLineIndex incoming(rows, BridgeDirection::in);
+  return std::ranges::any_of(rows, [&incoming](const BridgeTopic& row) {
+    return goes_out(row) && incoming.overlaps(row.remote_prefix + row.filter);
   });
 }
 

@@ -31,8 +31,8 @@ std::size_t memory_of(const mqtt::Publish& packet) {
 }
 
 // Returns false if the filter shares topics with a line of QoS 2, or with one that also goes out.
-bool may_come_twice(const std::vector<BridgeTopic>& rows, std::string_view filter) {
-  return std::ranges::none_of(overlapping_rows(rows, filter), [](const BridgeTopic* row) {
+bool may_come_twice(const BridgeLineIndex& incoming, std::string_view filter) {
+  return std::ranges::none_of(incoming.overlapping_rows(filter), [](const BridgeTopic* row) {
     return row->qos == 2 || goes_out(*row);
   });
 }
@@ -187,13 +187,14 @@ std::vector<mqtt::SubscribeEntry> BridgeProtocol::remote_subscriptions() {
 void BridgeProtocol::restore_remote_subscriptions(bool session_present) {
   std::vector<mqtt::SubscribeEntry> wanted = remote_subscriptions();
   std::vector<std::string> old;
+  const BridgeLineIndex incoming(settings_.topics, BridgeDirection::in);
   for (const std::string& filter : marked_remote_filters(settings_, session_)) {
     if (!session_present) break;
     const auto is_it = [&](const mqtt::SubscribeEntry& entry) { return entry.filter == filter; };
     const auto fixed = std::find_if(wanted.begin(), wanted.end(), is_it);
     const bool is_fixed = fixed != wanted.end();
     // Retained messages that were published with QoS 0 were not queued for the bridge.
-    if (is_fixed && may_come_twice(settings_.topics, filter))
+    if (is_fixed && may_come_twice(incoming, filter))
       stale_.push_back({filter, fixed->qos, true, true, 0});
     const bool again = is_v5() || std::ranges::count(compare_.subscribed, filter) > 0;
     if (!is_fixed && demand_.wanted.empty()) {
@@ -260,9 +261,10 @@ void BridgeProtocol::unsubscribe_remote(const std::vector<std::string>& filters)
 
 // Gives overlapping filters the same QoS and an identifier each, for BridgeCopies.
 void BridgeProtocol::subscribe_remote(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand) {
+  const BridgeLineIndex incoming(settings_.topics, BridgeDirection::in);
   std::vector<mqtt::SubscribeEntry> others;
   for (mqtt::SubscribeEntry& one : wanted) {
-    const auto rows = overlapping_rows(settings_.topics, one.filter);
+    const auto rows = incoming.overlapping_rows(one.filter);
     const bool overlaps = rows.size() > 1;
     if (overlaps && limits_.subscription_ids)
       for (const BridgeTopic* row : rows) one.qos = std::max(one.qos, static_cast<QoS>(row->qos));

@@ -4,7 +4,7 @@
 #include "base/utf8.hpp"
 #include "topic/name.hpp"
 
-#include <algorithm>
+#include <set>
 #include <utility>
 
 namespace tandemq {
@@ -49,18 +49,81 @@ std::optional<CarriedTopic> to_local_topic(const std::vector<BridgeTopic>& rows,
   return std::nullopt;
 }
 
-std::vector<const BridgeTopic*> overlapping_rows(const std::vector<BridgeTopic>& rows,
-                                                 std::string_view remote_filter) {
+BridgeLineIndex::BridgeLineIndex(const std::vector<BridgeTopic>& rows, BridgeDirection direction)
+    : is_outgoing_(direction == BridgeDirection::out), branches_(1) {
+  for (const BridgeTopic& row : rows) {
+    if (is_outgoing_ ? !goes_out(row) : !comes_in(row)) continue;
+    const std::string filter = source_filter(row);
+    std::size_t at = 0;
+    for (LevelsView levels(filter); !levels.at_end();) {
+      auto& children = branches_[at].children;
+      at = children.try_emplace(std::string(levels.next()), branches_.size()).first->second;
+      if (at == branches_.size()) branches_.emplace_back();
+    }
+    branches_[at].rows.push_back(&row);
+  }
+}
+
+bool BridgeLineIndex::any_candidate(std::string_view filter, bool includes_narrower,
+                                    const Predicate& test) const {
+  std::vector<std::pair<std::size_t, std::size_t>> pending(1);  // Branches and offsets in `filter`.
+  while (!pending.empty()) {
+    const Branch& branch = branches_[pending.back().first];
+    const std::size_t offset = pending.back().second;
+    pending.pop_back();
+    const auto follow = [&](std::string_view name, std::size_t next_offset) {
+      if (const auto child = branch.children.find(name); child != branch.children.end())
+        pending.emplace_back(child->second, next_offset);
+    };
+    follow("#", filter.size() + 1);
+    LevelsView rest(filter, offset);
+    if (rest.at_end() || filter.substr(offset) == "#")
+      for (const BridgeTopic* row : branch.rows)
+        if (test(*row)) return true;
+    if (rest.at_end()) continue;
+    const std::string_view level = rest.next();
+    if (includes_narrower && has_wildcard(level)) {
+      for (const auto& [name, child] : branch.children)
+        if (name != "#") pending.emplace_back(child, level == "#" ? offset : rest.position());
+    } else if (level != "#") {
+      follow("+", rest.position());
+      if (level != "+") follow(level, rest.position());
+    }
+  }
+  return false;
+}
+
+bool BridgeLineIndex::covers(std::string_view filter) const {
+  return any_candidate(filter, false, [&](const BridgeTopic& row) {
+    return intersection(source_filter(row), filter) == filter;
+  });
+}
+
+bool BridgeLineIndex::overlaps(std::string_view filter) const {
+  return any_candidate(filter, true, [&](const BridgeTopic& row) {
+    return intersection(source_filter(row), filter).has_value();
+  });
+}
+
+bool BridgeLineIndex::carries(std::string_view topic) const {
+  return any_candidate(topic, false, [&](const BridgeTopic& row) {
+    return is_outgoing_ ? renamed(topic, row, row.local_prefix, row.remote_prefix).has_value()
+                        : renamed(topic, row, row.remote_prefix, row.local_prefix).has_value();
+  });
+}
+
+std::vector<const BridgeTopic*> BridgeLineIndex::overlapping_rows(std::string_view filter) const {
   std::vector<const BridgeTopic*> found;
-  const auto add_rows_of = [&](std::string_view filter) {
-    for (const BridgeTopic& row : rows)
-      if (comes_in(row) && intersection(row.remote_prefix + row.filter, filter) &&
-          std::ranges::count(found, &row) == 0)
+  std::set<const BridgeTopic*> seen;
+  const auto add_rows_of = [&](std::string_view other) {
+    any_candidate(other, true, [&](const BridgeTopic& row) {
+      if (intersection(source_filter(row), other) && seen.insert(&row).second)
         found.push_back(&row);
+      return false;
+    });
   };
-  add_rows_of(remote_filter);
-  for (std::size_t i = 0; i < found.size(); ++i)
-    add_rows_of(found[i]->remote_prefix + found[i]->filter);
+  add_rows_of(filter);
+  for (std::size_t i = 0; i < found.size(); ++i) add_rows_of(source_filter(*found[i]));
   return found;
 }
 

@@ -4,6 +4,9 @@
 
 #include "bridge/bridge_settings.hpp"
 
+#include <cstddef>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -30,10 +33,42 @@ std::optional<CarriedTopic> to_remote_topic(const std::vector<BridgeTopic>& rows
 std::optional<CarriedTopic> to_local_topic(const std::vector<BridgeTopic>& rows,
                                            std::string_view remote_topic);
 
-// Returns the incoming lines that share topics with a remote filter, directly or through another
-// such line. The filter's own line is included.
-std::vector<const BridgeTopic*> overlapping_rows(const std::vector<BridgeTopic>& rows,
-                                                 std::string_view remote_filter);
+// BridgeLineIndex finds the topic lines of one direction without reading them all. It holds the
+// local filters of outgoing lines, or the remote filters of incoming ones. The lines must outlive
+// it.
+class BridgeLineIndex {
+ public:
+  using Predicate = std::function<bool(const BridgeTopic&)>;
+
+  // `direction` is either `in` or `out`.
+  BridgeLineIndex(const std::vector<BridgeTopic>& rows, BridgeDirection direction);
+
+  // Returns whether a single line matches all topics of the filter.
+  bool covers(std::string_view filter) const;
+  // Returns whether any line shares topics with the filter.
+  bool overlaps(std::string_view filter) const;
+  // Returns whether any line gives the topic a name on the receiving side.
+  bool carries(std::string_view topic) const;
+  // Returns the lines that share topics with the filter, directly or through another such line.
+  // The filter's own line is included.
+  std::vector<const BridgeTopic*> overlapping_rows(std::string_view filter) const;
+
+ private:
+  struct Branch {
+    std::map<std::string, std::size_t, std::less<>> children;  // Indexes into `branches_`.
+    std::vector<const BridgeTopic*> rows;
+  };
+
+  std::string source_filter(const BridgeTopic& row) const {
+    return (is_outgoing_ ? row.local_prefix : row.remote_prefix) + row.filter;
+  }
+  // Returns whether `test` holds for a line that may cover the filter or, with `includes_narrower`,
+  // may overlap it.
+  bool any_candidate(std::string_view filter, bool includes_narrower, const Predicate& test) const;
+
+  bool is_outgoing_;
+  std::vector<Branch> branches_;  // A tree of topic levels, whose root comes first.
+};
 
 // Returns true for text with control characters or Unicode non-characters, which a broker may
 // refuse (MQTT 1.5.4). It also returns true for a few harmless characters.

@@ -69,12 +69,12 @@ void prepare_session(Step& step, const std::string& client_id,
   if (is_new) step.apply(SessionOpened{id, client_id, {}, kNeverExpires, step.now, true});
   // A copy, because the loop removes filters.
   const auto filters = step.state.session(id)->filters;
-  for (const std::string& filter : filters) {
-    const auto same = [&](const mqtt::SubscribeEntry& one) { return one.filter == filter; };
-    if (!filter.starts_with(client_id + "/") &&
-        std::none_of(subscriptions.begin(), subscriptions.end(), same))
+  std::set<std::string_view> wanted;
+  for (const mqtt::SubscribeEntry& entry : subscriptions) wanted.insert(entry.filter);
+  const std::string mark_prefix = client_id + "/";
+  for (const std::string& filter : filters)
+    if (!filter.starts_with(mark_prefix) && !wanted.contains(filter))
       step.apply(Unsubscribed{id, filter});
-  }
   for (const mqtt::SubscribeEntry& one : subscriptions) {
     if (filters.contains(one.filter)) continue;
     SubscriptionOptions options;

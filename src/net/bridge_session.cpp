@@ -8,6 +8,7 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 namespace tandemq {
@@ -33,14 +34,19 @@ void drop_changed_lines(Step& step, const BridgeSettings& next) {
   const auto before = parse_bridges(text_in_force(step.state, next.name), next.name, "");
   std::vector<mqtt::SubscribeEntry> kept;
   if (before && !before->empty()) kept = local_subscriptions(before->front());
-  const std::vector<mqtt::SubscribeEntry> wanted = local_subscriptions(next);
-  std::erase_if(kept, [&](const auto& one) { return std::ranges::count(wanted, one) == 0; });
+  std::map<std::string, mqtt::QoS> wanted;
+  for (const mqtt::SubscribeEntry& entry : local_subscriptions(next))
+    wanted[entry.filter] = entry.qos;
+  std::erase_if(kept, [&](const mqtt::SubscribeEntry& entry) {
+    const auto found = wanted.find(entry.filter);
+    return found == wanted.end() || found->second != entry.qos;
+  });
   prepare_session(step, client_of(next), kept);
 }
 
 // Counts the queued messages that no topic line of `next` carries. Returns "12", "" for none, or
 // "up to 12" if some are only on disk or there are too many to examine.
-std::string count_without_line(const Outgoing& queue, const BridgeSettings& next) {
+std::string count_without_line(const Outgoing& queue, const BridgeLineIndex& next) {
   constexpr std::size_t kLookedAtMax = 50'000;
   const std::size_t looked_at = std::min(queue.size(), kLookedAtMax);
   std::size_t unknown = queue.size() - looked_at;
@@ -48,7 +54,7 @@ std::string count_without_line(const Outgoing& queue, const BridgeSettings& next
   for (std::size_t i = 0; i < looked_at; ++i) {
     const Delivery delivery = queue[i];
     if (delivery.on_disk()) ++unknown;
-    if (delivery.message() && !to_remote_topic(next.topics, delivery.message()->topic)) ++count;
+    if (delivery.message() && !next.carries(delivery.message()->topic)) ++count;
   }
   if (unknown > 0) return fmt::format("up to {}", count + unknown);
   return count > 0 ? std::to_string(count) : "";
@@ -56,16 +62,12 @@ std::string count_without_line(const Outgoing& queue, const BridgeSettings& next
 
 void add_losses(std::vector<std::string>& lines, const State& state, const BridgeSettings& before,
                 const BridgeSettings& next) {
-  const auto is_gone = [&](const BridgeTopic& old, auto carries, std::string BridgeTopic::*side) {
-    const std::string filter = old.*side + old.filter;
-    return carries(old) && std::ranges::none_of(next.topics, [&](const BridgeTopic& row) {
-             return carries(row) && intersection(row.*side + row.filter, filter) == filter;
-           });
-  };
+  const BridgeLineIndex outgoing(next.topics, BridgeDirection::out);
+  const BridgeLineIndex incoming(next.topics, BridgeDirection::in);
   bool less_goes_out = false;
   for (const BridgeTopic& old : before.topics) {
-    less_goes_out |= is_gone(old, goes_out, &BridgeTopic::local_prefix);
-    if (is_gone(old, comes_in, &BridgeTopic::remote_prefix))
+    less_goes_out |= goes_out(old) && !outgoing.covers(old.local_prefix + old.filter);
+    if (comes_in(old) && !incoming.covers(old.remote_prefix + old.filter))
       lines.push_back(
           fmt::format("! Messages to '{}{}' that wait at the other site are dropped, unless "
                       "another line takes them.",
@@ -73,7 +75,7 @@ void add_losses(std::vector<std::string>& lines, const State& state, const Bridg
   }
   const Session* const session = state.find_session(client_of(next));
   if (less_goes_out && session != nullptr)
-    if (const std::string count = count_without_line(session->outgoing, next); !count.empty())
+    if (const std::string count = count_without_line(session->outgoing, outgoing); !count.empty())
       lines.push_back(fmt::format(
           "! No line carries {} of the waiting messages. They are kept for 'bridge retry'.",
           count));

@@ -1,5 +1,9 @@
 #include "bridge/bridge_topics.hpp"
 
+#include "topic/name.hpp"
+
+#include <algorithm>
+
 #include <doctest/doctest.h>
 
 namespace tandemq {
@@ -37,6 +41,42 @@ TEST_CASE("an operator reads what becomes of a topic, and by which line") {
         "published here: 'state' goes out and is 'plant7/state' there (topic = \"\" out 1 state "
         "plant7/state)");
   CHECK(lines[1] == "published there: 'state' does not come in: no line with in or both matches");
+}
+
+TEST_CASE("the index of topic lines agrees with a search of all lines") {
+  std::vector<std::string> filters = {"a", "$s", "+", "#"};
+  for (std::size_t i = 0; filters.size() < 70; ++i)
+    for (const char* const level : {"/a", "/b", "/", "/+", "/#"})
+      if (!filters[i].ends_with('#')) filters.push_back(filters[i] + level);
+  for (std::size_t i = 0; i < filters.size(); ++i) {
+    const std::vector<BridgeTopic> rows = {
+        {filters[i], BridgeDirection::in, 1, "here/", ""},
+        {filters[(i * 7 + 5) % filters.size()], BridgeDirection::both, 1, "", ""},
+        {"#", BridgeDirection::out, 1, "", ""}};
+    const BridgeLineIndex incoming(rows, BridgeDirection::in);
+    for (const std::string& filter : filters) {
+      CAPTURE(i);
+      CAPTURE(filter);
+      const auto first = intersection(rows[0].filter, filter);
+      const auto second = intersection(rows[1].filter, filter);
+      CHECK(incoming.covers(filter) == (first == filter || second == filter));
+      CHECK(incoming.overlaps(filter) == (first || second));
+      if (has_wildcard(filter)) continue;
+      CHECK(incoming.carries(filter) == to_local_topic(rows, filter).has_value());
+    }
+  }
+}
+
+TEST_CASE("each of 20,000 topic lines is found in the index") {
+  std::vector<BridgeTopic> rows;
+  for (int i = 0; i < 20'000; ++i)
+    rows.push_back({std::to_string(i) + "/#", BridgeDirection::out, 1, "plant/", ""});
+  const BridgeLineIndex outgoing(rows, BridgeDirection::out);
+  const auto is_found = [&](const BridgeTopic& row) {
+    const std::string filter = row.local_prefix + row.filter;
+    return outgoing.covers(filter) && outgoing.overlapping_rows(filter).size() == 1;
+  };
+  CHECK(std::ranges::all_of(rows, is_found));
 }
 
 }  // namespace tandemq
