@@ -56,11 +56,33 @@ std::string setting_lines(const std::string& key, const std::string& values) {
   return text;
 }
 
+// Fails if `directory` has a file that only --secrets may rewrite. If that file stayed as it is,
+// `apply` would bring old users or keys back.
+Result<void> check_no_secret_files(const std::vector<Json>& items, const std::string& directory) {
+  std::vector<std::string> found;
+  for (const Json& item : items) {
+    const std::string name = text_of(item, "name");
+    const ItemKind kind = kind_of_item(name);
+    if (is_setting(kind) || kind == ItemKind::unknown || !item.value("set", false)) continue;
+    std::error_code error;
+    if (is_secret(name, make_content(get_payload(item, "payload").value_or(""))) &&
+        std::filesystem::exists(fmt::format("{}/{}", directory, name), error))
+      found.push_back(name);
+  }
+  if (found.empty()) return {};
+  return failure(
+      "Nothing was exported, because these files in the directory would get secrets: {}. Delete "
+      "them, or add --secrets.",
+      join(found));
+}
+
 // Writes the items to `directory`, and returns a row for each file. The names come from the broker,
-// so only known names become files. A secret file of an earlier export is always rewritten, or
-// `apply` would bring old users back.
+// so only known names become files.
 Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std::string& directory,
                                       bool with_secrets) {
+  if (!with_secrets)
+    if (auto checked = check_no_secret_files(items, directory); !checked)
+      return tl::unexpected(std::move(checked.error()));
   std::vector<Json> rows;
   std::string settings = "# Shared settings of tandemq. A missing key has its default value.\n";
   for (const Json& item : items) {
@@ -78,7 +100,7 @@ Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std:
     } else if (!item.value("set", false)) {
       std::filesystem::remove(path, error);  // An earlier export may have written it.
       if (error) return failure("'{}' cannot be deleted: {}", name, error.message());
-    } else if (is_secret(name, content) && !with_secrets && !std::filesystem::exists(path, error)) {
+    } else if (is_secret(name, content) && !with_secrets) {
       rows.push_back({{"change", name + ": left out; it needs --secrets"}});
     } else {
       if (auto done = replace_file(path, *content); !done)
@@ -136,6 +158,35 @@ Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
   }
   if (edits.empty())
     return failure("'{}' has none of the files that 'config export' writes.", directory);
+  return edits;
+}
+
+// Removes the certificates, revocation lists and OCSP responses that the broker has since replaced,
+// and prints a note for each. A key and an OCSP response are removed with their certificate.
+Result<std::vector<ItemEdit>> without_replaced_files(const AdminClient& client,
+                                                     std::vector<ItemEdit> edits) {
+  std::set<std::string> replaced;
+  for (const ItemEdit& edit : edits) {
+    const ItemKind kind = kind_of_item(edit.name);
+    const bool is_certificate = kind == ItemKind::certificate;
+    if (!is_certificate && kind != ItemKind::ocsp && !edit.name.ends_with(".crl")) continue;
+    const auto rows = client.ask_rows("config items", Json{{"name", edit.name}});
+    if (!rows) return tl::unexpected(rows.error());
+    if (rows->empty() || !rows->front().value("set", false)) continue;
+    const std::string current = get_payload(rows->front(), "payload").value_or("");
+    const std::string hash = encode_hex(hash_of(edit.content));
+    const bool is_old = part_of(rows->front(), "last_version_by_hash").contains(hash) ||
+                        (is_certificate && is_renewal_of(current, *edit.content));
+    if (!is_old || current == *edit.content) continue;
+    print_note(fmt::format("'{}' is ignored: it has since been replaced. To go back, use '{}'.",
+                           edit.name, is_certificate ? "tls set" : "config rollback"));
+    replaced.insert(edit.name);
+    if (!is_certificate) continue;
+    for (const char* const suffix : {".key", ".ocsp"})
+      replaced.insert(edit.name.substr(0, edit.name.find('.')) + suffix);
+  }
+  std::erase_if(edits, [&](const ItemEdit& edit) { return replaced.contains(edit.name); });
+  if (edits.empty()) return failure("All files in the directory have since been replaced.");
   return edits;
 }
 
@@ -207,7 +258,10 @@ int run_config_rollback(const AdminClient& client, const Request& request) {
 }
 
 int run_config_apply(const AdminClient& client, const Request& request) {
-  return send_edits(client, request, read_directory(text_of(request.arguments, "directory")));
+  auto edits = read_directory(text_of(request.arguments, "directory"));
+  if (edits) edits = without_replaced_files(client, std::move(*edits));
+  if (!edits && edits.error().cause == Error::Cause::no_broker) return print_error(edits.error());
+  return send_edits(client, request, edits);
 }
 
 int run_tls_set(const AdminClient& client, const Request& request) {

@@ -69,6 +69,10 @@ Result<ConfigRows> list_items(const ConfigHistory& history, const Json& argument
       Json& row = rows.emplace_back(Json{{"name", name}, {"set", content != nullptr}});
       row["version"] = arguments.value("at_version", history.number());
       if (content) put_payload(row, "payload", *content);
+      if (!arguments.contains("name")) continue;
+      for (const ConfigVersion& version : history.versions())
+        if (const StoredItem* const stored = version.find(name))
+          row["last_version_by_hash"][encode_hex(stored->hash)] = version.number;
     }
     return rows;
   });

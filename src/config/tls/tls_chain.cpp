@@ -177,6 +177,14 @@ std::vector<std::string> certificate_names(std::string_view pem) {
   return names;
 }
 
+bool is_renewal_of(std::string_view pem, std::string_view old_pem) {
+  const std::vector<ChainCertificate> chain = certificates_in(pem);
+  const std::vector<ChainCertificate> old = certificates_in(old_pem);
+  return !chain.empty() && !old.empty() && certificate_names(pem) == certificate_names(old_pem) &&
+         ASN1_TIME_compare(X509_get0_notBefore(chain.front().get()),
+                           X509_get0_notBefore(old.front().get())) > 0;
+}
+
 CertificateSummary summarize_certificate(std::string_view pem) {
   const std::vector<ChainCertificate> chain = certificates_in(pem);
   CertificateSummary summary;

@@ -20,6 +20,10 @@ std::string only_certificates(std::string_view pem);
 // Returns the DNS names and IP addresses of the first certificate, or else its common name.
 std::vector<std::string> certificate_names(std::string_view pem);
 
+// Returns whether the first certificate of `pem` has the same names as that of `old_pem`, and a
+// later start date.
+bool is_renewal_of(std::string_view pem, std::string_view old_pem);
+
 // The public facts about a server's certificate.
 struct CertificateSummary {
   std::string subject;  // As in RFC 2253: "CN=mqtt.example.com,O=Example".

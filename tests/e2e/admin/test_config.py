@@ -266,7 +266,9 @@ def test_export_apply_history_and_rollback(plant, tmp_path):
     assert sorted(path.name for path in exported.iterdir()) == ["acl", "settings.conf"]
     assert "unchanged" in ctl.text("config", "apply", exported)
     (exported / "passwd").write_text(login("deleted"))  # From an earlier export with --secrets.
-    ctl.text("config", "export", exported)
+    assert "add --secrets" in ctl.refused("config", "export", exported)
+    assert "anna:" not in (exported / "passwd").read_text()
+    ctl.text("config", "export", exported, "--secrets")
     assert "unchanged" in ctl.text("config", "apply", exported)
 
     (exported / "acl").write_text(STRICT_RULES)
@@ -288,6 +290,31 @@ def test_export_apply_history_and_rollback(plant, tmp_path):
     assert "There is no version 9" in ctl.refused("config", "rollback", "9")
     assert "version 3 is in effect" in ctl.text("config", "rollback", "1")
     assert may_publish(plant.a, "carl", "hall/1") and value(plant.a, "queue_full") == ""
+
+
+@pytest.mark.parametrize("flags", [(), ("--secrets",)])
+def test_no_earlier_export_undoes_a_renewal(daemon, tmp_path, flags):
+    authority, port = Authority(tmp_path / "company"), free_port()
+    first = authority.issue("first")
+    ctl = ctl_of(daemon(f"--listener=mqtts://0.0.0.0:{port}?cert={first.cert}&key={first.key}"))
+
+    def export(name, certificate=None):
+        ctl.text("config", "export", tmp_path / name, *flags)
+        if certificate:
+            shutil.copy(certificate.cert, tmp_path / name / f"{port}.cert")
+            shutil.copy(certificate.key, tmp_path / name / f"{port}.key")
+        return tmp_path / name
+
+    # The history does not have this certificate, so only its date shows that it is old.
+    exports = [export("old", authority.issue("old", dates=(PAST[0], "20490101000000Z")))]
+    for number in range(3):
+        exports.append(export(f"before-{number}"))
+        renewed = authority.issue(f"renewed-{number}")
+        ctl.text("config", "apply", export(f"renewal-{number}", renewed))
+        for directory in exports:
+            done = ctl.run("config", "apply", directory)
+            assert done.returncode == 0 and b"has since been replaced" in done.stderr, done
+            assert ssl.get_server_certificate(("127.0.0.1", port)) == renewed.cert.read_text()
 
 
 def test_a_certificate_reaches_both_nodes_and_no_output_shows_a_secret(pair, tmp_path):
