@@ -29,14 +29,31 @@ bool looks_like_hex_digest(std::string_view text) {
   return size == 20 || size == 32 || size == 48 || size == 64;
 }
 
+// Returns the user's line in `file` if it is a hash of this kind and password, and otherwise "".
+std::string unchanged_user_line(std::string_view file, std::string_view user,
+                                std::string_view password, PasswordKind kind) {
+  const std::string prefix = std::string(user).append(":");
+  for (LinesView lines(file); lines.next();) {
+    if (!lines.line().starts_with(prefix)) continue;
+    const auto parsed = PasswordFile::parse(lines.line());
+    const PasswordEntry* const entry = parsed ? parsed->find(user) : nullptr;
+    if (entry != nullptr && entry->kind == kind && verify(*entry, password).value_or(false))
+      return std::string(lines.line());
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<HashedUser> hash_user(std::string_view user, std::string_view password, bool is_scram,
-                             const RandomBytes& random) {
+                             const RandomBytes& random, std::string_view current) {
   if (password.empty()) return failure("The password is empty; nothing is changed.");
   const std::string salt = new_salt(random);
-  auto line = is_scram ? make_scram_entry(user, password, salt, kNewScramIterations)
-                       : make_argon2id_entry(user, password, salt);
+  const PasswordKind kind = is_scram ? PasswordKind::scram_sha_256 : PasswordKind::argon2id;
+  Result<std::string> line = unchanged_user_line(current, user, password, kind);
+  if (line->empty())
+    line = is_scram ? make_scram_entry(user, password, salt, kNewScramIterations)
+                    : make_argon2id_entry(user, password, salt);
   if (!line) return tl::unexpected(std::move(line.error()));
   return HashedUser{is_scram ? "scram-sha-256" : "argon2id", std::move(*line)};
 }
@@ -57,7 +74,7 @@ Result<GeneratedUsers> generate_users(const std::vector<std::string>& users,
 }
 
 Result<ImportedUsers> import_users(std::string_view text, bool is_preview,
-                                   const RandomBytes& random) {
+                                   const RandomBytes& random, std::string_view current) {
   PlainUsers users;
   if (const auto read = add_user_lines(text, users); !read)
     return failure("The users cannot be imported: {}.", read.error().text);
@@ -80,7 +97,10 @@ Result<ImportedUsers> import_users(std::string_view text, bool is_preview,
   const auto hash = is_preview ? make_sha512_entry : make_argon2id_entry;
   for (const auto& entry : users) {
     Result<std::string> line = fmt::format("{}:{}", entry.first, entry.second);
-    if (has_plain_password(entry)) line = hash(entry.first, entry.second, new_salt(random));
+    if (has_plain_password(entry))
+      line = unchanged_user_line(is_preview ? std::string_view() : current, entry.first,
+                                 entry.second, PasswordKind::argon2id);
+    if (line->empty()) line = hash(entry.first, entry.second, new_salt(random));
     if (!line) return tl::unexpected(std::move(line.error()));
     imported.lines.emplace(entry.first, std::move(*line));
   }

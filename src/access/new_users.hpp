@@ -23,8 +23,10 @@ struct HashedUser {
   std::string line;
 };
 // Hashes a password that a person has chosen. Fails if it is empty, or if the name is invalid.
+// Returns the line from the password file `current` if that has the same password and hash type,
+// because a new salt would disconnect the user's clients.
 Result<HashedUser> hash_user(std::string_view user, std::string_view password, bool is_scram,
-                             const RandomBytes& random);
+                             const RandomBytes& random, std::string_view current = {});
 
 struct GeneratedUsers {
   UserLines lines;
@@ -44,7 +46,8 @@ struct ImportedUsers {
 };
 // Reads a text with NAME:HASH or NAME:PASSWORD on each line, and hashes the plain passwords. With
 // `is_preview` it uses a fast hash, so the lines must not be stored. The error quotes no line.
+// Otherwise, unchanged passwords keep their lines from `current`, as with hash_user().
 Result<ImportedUsers> import_users(std::string_view text, bool is_preview,
-                                   const RandomBytes& random);
+                                   const RandomBytes& random, std::string_view current = {});
 
 }  // namespace tandemq

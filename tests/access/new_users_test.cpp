@@ -70,3 +70,13 @@ TEST_CASE("an import refuses hexadecimal text that is as long as a SHA digest") 
     CHECK(import_users(line, true, counting_bytes()).has_value() != is_digest);
   }
 }
+
+TEST_CASE("a password that is set or imported again keeps its line") {
+  const std::string line = make_argon2id_entry("anna", "secret", "an earlier salt").value();
+  const std::string file = line + "\n";
+  CHECK(hash_user("anna", "secret", false, counting_bytes(), file).value().line == line);
+  CHECK(hash_user("anna", "other", false, counting_bytes(), file).value().line != line);
+  CHECK(hash_user("anna", "secret", true, counting_bytes(), file).value().line != line);
+  const ImportedUsers imported = import_users("anna:secret", false, counting_bytes(), file).value();
+  CHECK(imported.lines.at("anna") == line);
+}

@@ -115,10 +115,18 @@ Result<RowSource> edit_one_user(const AdminContext& admin, const Json& arguments
   return single_page(std::move(*rows));
 }
 
+// Returns the password file that the command edits, or an empty one. edit_users() reports errors.
+ItemContent current_user_file(const AdminContext& admin, const Json& arguments) {
+  if (const auto view = read_config(admin))
+    if (const auto name = choose_user_item(view->active, text_of(arguments, "item")))
+      if (const auto content = view->item(*name); content && *content) return *content;
+  return make_content(std::string());
+}
+
 Result<RowSource> set_user(const AdminContext& admin, const Json& arguments) {
   const auto hashed = get_payload(arguments, "password").and_then([&](const std::string& password) {
     return hash_user(text_of(arguments, "user"), password, text_of(arguments, "kind") == "scram",
-                     random_for_users());
+                     random_for_users(), *current_user_file(admin, arguments));
   });
   if (!hashed) return tl::unexpected(hashed.error());
   return edit_one_user(admin, arguments, *hashed);
@@ -151,7 +159,8 @@ Result<RowSource> generate_passwords(const AdminContext& admin, const Json& argu
 
 Result<RowSource> import_user_file(const AdminContext& admin, const Json& arguments) {
   auto imported = get_payload(arguments, "text").and_then([&](const std::string& text) {
-    return import_users(text, arguments.value("dry_run", false), random_for_users());
+    return import_users(text, arguments.value("dry_run", false), random_for_users(),
+                        *current_user_file(admin, arguments));
   });
   if (!imported) return tl::unexpected(std::move(imported.error()));
   return edit_users(admin, arguments, adding_users(std::move(imported->lines), arguments),
