@@ -2,6 +2,7 @@
 
 #include "access/lines.hpp"
 #include "access/login_memory.hpp"
+#include "base/checksum.hpp"
 #include "topic/sparkplug_topic.hpp"
 
 #include <algorithm>
@@ -23,7 +24,23 @@ Login must_verify(PasswordCheck check) {
   return {Login::Kind::must_verify, {}, {}, std::move(check)};
 }
 
+// Sets the highest bit, so that the result differs from all named values.
+Credential fingerprint_credential(std::uint64_t fingerprint) {
+  return static_cast<Credential>(static_cast<std::uint32_t>(fingerprint) | 0x8000'0000U);
+}
+
+Credential token_credential(std::uint64_t fingerprint, const JwtPolicy& policy) {
+  for (const std::string* part :
+       {&policy.issuer, &policy.audience, &policy.user_claim, &policy.roles_claim})
+    fingerprint = checksum(*part, fingerprint);
+  return fingerprint_credential(fingerprint);
+}
+
 }  // namespace
+
+Credential credential_of(const PasswordEntry& entry) {
+  return fingerprint_credential(checksum(entry.hash));
+}
 
 Result<Anonymous> parse_anonymous(std::string_view text) {
   if (text == "loopback") return Anonymous::loopback;
@@ -55,6 +72,7 @@ CheckResult PasswordCheck::run() const {
   if (decoy_ && matches == false && !verify(*decoy_, password_).has_value()) matches.reset();
   CheckResult result;
   result.unavailable = !matches;
+  result.credential = credential_of(entry);
   result.granted = matches.value_or(false);
   if (result.granted)
     result.user = entry.user;
@@ -83,6 +101,7 @@ CheckResult PasswordCheck::verify_token(const Token& token) const {
     result.reason = "the user name does not match the token";
   } else {
     result.granted = true;
+    result.credential = token_credential(claims->signer, token.rules->policy);
     result.user = std::move(claims->user);
     result.expires_at = claims->expires_at;
     result.roles = std::move(claims->roles);
@@ -99,6 +118,9 @@ Access::Access(Policy policy) : policy_(std::move(policy)) {
     if (const Acl* acl = rules_[i].acl.get();
         std::find(offline_rules_.begin(), offline_rules_.end(), acl) == offline_rules_.end())
       offline_rules_.push_back(acl);
+  if (!policy_.tokens) return;
+  for (const JwtKey& one : policy_.tokens->keys)
+    token_credentials_.push_back(token_credential(one.key.fingerprint(), policy_.tokens->policy));
 }
 
 Login Access::decide_login(const LoginRequestView& request) const {
@@ -112,7 +134,9 @@ Login Access::decide_login(const LoginRequestView& request) const {
   const PasswordFile* const file = passwords(request.listener_number);
   const bool names_are_proven = file != nullptr || policy_.tokens || policy_.uses_http;
   const bool has_name = request.user_name && !request.user_name->empty();
-  const bool may_be_anonymous = allows_anonymous(request) && !request.foreign_page;
+  const bool may_be_anonymous =
+      allows_anonymous(request.listener_number, request.listener_is_loopback) &&
+      !request.foreign_page;
   if (!request.user_name || !names_are_proven || (!has_name && may_be_anonymous)) {
     if (may_be_anonymous) return granted("");
     if (request.foreign_page)
@@ -145,6 +169,17 @@ Login Access::decide_login(const LoginRequestView& request) const {
   PasswordEntry decoy = file->decoy(user, file->kind_of_decoy(user));
   if (entry == nullptr) return must_verify(PasswordCheck(std::move(decoy), std::move(password)));
   return must_verify(PasswordCheck(*entry, std::move(password), std::move(decoy)));
+}
+
+bool Access::accepts(Credential credential, std::string_view user, std::uint16_t listener,
+                     bool is_loopback) const {
+  if (credential == Credential::transport) return true;
+  if (credential == Credential::anonymous) return allows_anonymous(listener, is_loopback);
+  if (credential == Credential::service) return policy_.uses_http;
+  const PasswordFile* const file = passwords(listener);
+  const PasswordEntry* const entry = file == nullptr ? nullptr : file->find(user);
+  return (entry != nullptr && credential_of(*entry) == credential) ||
+         std::ranges::count(token_credentials_, credential) > 0;
 }
 
 bool Access::has_users(std::uint16_t listener) const {
@@ -217,10 +252,9 @@ bool Access::may_while_offline(const PrincipalView& client, Action action,
   });
 }
 
-bool Access::allows_anonymous(const LoginRequestView& request) const {
-  const Anonymous allowed = rules_of(request.listener_number).anonymous;
-  return allowed == Anonymous::everywhere ||
-         (allowed == Anonymous::loopback && request.listener_is_loopback);
+bool Access::allows_anonymous(std::uint16_t listener, bool is_loopback) const {
+  const Anonymous allowed = rules_of(listener).anonymous;
+  return allowed == Anonymous::everywhere || (allowed == Anonymous::loopback && is_loopback);
 }
 
 }  // namespace tandemq

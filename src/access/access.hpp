@@ -85,6 +85,15 @@ struct RemoteLogin {
   std::string listener;
 };
 
+// The basis on which a login was granted, small enough to keep with every connection. Any value
+// without a name is the fingerprint of a stored password hash, or of a token's key and policy.
+enum class Credential : std::uint32_t {
+  transport,  // A certificate, a pre-shared key, or a connection from inside this process.
+  anonymous,
+  service,  // The response from auth.http_url.
+};
+Credential credential_of(const PasswordEntry& entry);
+
 // The result of a PasswordCheck.
 struct CheckResult {
   bool granted = false;
@@ -92,7 +101,8 @@ struct CheckResult {
   std::string reason;  // The cause of a refusal, for the log and the Reason String.
   Instant expires_at = Instant::never();  // The time at which a granted login ends.
   bool unavailable = false;  // Whether the check itself failed: no HTTP response, or no memory.
-  std::vector<std::string> roles{};  // The ACL roles that a granted login supplies.
+  Credential credential = Credential::service;  // The basis of a granted login.
+  std::vector<std::string> roles{};             // The ACL roles that a granted login supplies.
 };
 
 inline constexpr const char* kWrongPassword = "user name or password is wrong";
@@ -118,6 +128,10 @@ class PasswordCheck {
   // Returns true for a check against a password file, whose result stays the same until the stored
   // hash changes. The result for a token, or from an HTTP service, may differ next time.
   [[nodiscard]] bool is_cacheable() const { return std::holds_alternative<PasswordEntry>(source_); }
+  // Returns the credential that a correct password proves. The check must be cacheable.
+  [[nodiscard]] Credential credential() const {
+    return credential_of(std::get<PasswordEntry>(source_));
+  }
 
   // Hashes the password or verifies the token, and returns whether the login is granted. It is
   // slow, so never call it on a core or net thread. An unknown user takes just as long.
@@ -161,6 +175,9 @@ class Access {
   // one with an empty user name where anonymous clients are allowed. If no password can be checked,
   // every client is anonymous: the user name then proves nothing and gives no rights.
   Login decide_login(const LoginRequestView& request) const;
+  // Returns whether a login that earlier rules have granted is still valid. Hashes no password.
+  [[nodiscard]] bool accepts(Credential credential, std::string_view user, std::uint16_t listener,
+                             bool is_loopback) const;
 
   // Returns whether a login can supply roles. Such roles belong to the connection, so they are
   // unknown while the client is offline.
@@ -216,13 +233,14 @@ class Access {
   [[nodiscard]] const Rules& rules_of(std::uint16_t listener) const {
     return rules_[listener < rules_.size() ? listener : 0];
   }
-  [[nodiscard]] bool allows_anonymous(const LoginRequestView& request) const;
+  [[nodiscard]] bool allows_anonymous(std::uint16_t listener, bool is_loopback) const;
   [[nodiscard]] Verdict check_with(const Acl* acl, const PrincipalView& client, Action action,
                                    std::string_view topic) const;
   [[nodiscard]] std::string_view topic_of_dead_letter(std::string_view topic) const;
 
   Policy policy_;
-  std::vector<Rules> rules_;  // The node's rules, followed by each listener's.
+  std::vector<Credential> token_credentials_;  // One for each key.
+  std::vector<Rules> rules_;                   // The node's rules, followed by each listener's.
   // The distinct ACLs of all listeners. A null entry stands for listeners without an ACL.
   std::vector<const Acl*> offline_rules_;
 };

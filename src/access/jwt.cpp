@@ -37,8 +37,9 @@ Result<StrictJson> parse_part(std::string_view part, const std::string& name) {
 }
 
 // Checks that one of the keys has signed the token, using that key's own algorithm.
-Result<void> check_signature(const TokenView& token, const StrictJson& header,
-                             const JwtKeys& keys) {
+// Returns the key's fingerprint.
+Result<std::uint64_t> check_signature(const TokenView& token, const StrictJson& header,
+                                      const JwtKeys& keys) {
   if (header.contains("crit"))
     return failure("the token's header has crit, but no extension is supported");
   const std::string* alg = text_member(header, "alg");
@@ -56,7 +57,7 @@ Result<void> check_signature(const TokenView& token, const StrictJson& header,
     known = true;
     if (one.key.algorithm() != *algorithm) continue;
     fits = true;
-    if (one.key.verify(token.signed_part, *signature)) return {};
+    if (one.key.verify(token.signed_part, *signature)) return one.key.fingerprint();
   }
   if (!known) return failure("the token's kid matches no key");
   if (!fits) return failure("the token's alg does not match its key");
@@ -136,8 +137,8 @@ Result<JwtClaims> verify_jwt(std::string_view token, const JwtKeys& keys, const 
   const auto header = parse_part(parts->header, "header");
   if (!header) return tl::unexpected(header.error());
   // The payload is not trusted, or even parsed, until the signature has been verified.
-  if (const auto good = check_signature(*parts, *header, keys); !good)
-    return tl::unexpected(good.error());
+  const auto signer = check_signature(*parts, *header, keys);
+  if (!signer) return tl::unexpected(signer.error());
   const auto claims = parse_part(parts->payload, "payload");
   if (!claims) return tl::unexpected(claims.error());
   const auto expires_at = check_times(*claims, policy, now);
@@ -145,7 +146,7 @@ Result<JwtClaims> verify_jwt(std::string_view token, const JwtKeys& keys, const 
   if (const auto good = check_parties(*claims, policy); !good) return tl::unexpected(good.error());
   auto user = user_of(*claims, policy.user_claim);
   if (!user) return tl::unexpected(std::move(user.error()));
-  JwtClaims known{std::move(*user), *expires_at};
+  JwtClaims known{std::move(*user), *expires_at, {}, *signer};
   if (const auto roles = claims->find(policy.roles_claim);
       !policy.roles_claim.empty() && roles != claims->end()) {
     auto names = parse_role_list(*roles);

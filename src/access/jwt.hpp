@@ -10,6 +10,7 @@
 #include "base/time.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,7 @@ struct JwtClaims {
   std::string user;    // Never empty.
   Instant expires_at;  // The time from which the token is refused, including the leeway.
   std::vector<std::string> roles{};  // Empty if the token has no roles claim.
+  std::uint64_t signer = 0;          // The fingerprint of the key that signed the token.
 };
 
 constexpr std::size_t kJwtSizeMax = 8'192;  // Bytes.

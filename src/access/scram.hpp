@@ -41,6 +41,8 @@ class ScramServer {
   [[nodiscard]] std::string_view user() const {
     return phase_ == Phase::awaits_final ? std::string_view(entry_.user) : std::string_view{};
   }
+  // Returns the entry that the first step has copied.
+  [[nodiscard]] const PasswordEntry& entry() const { return entry_; }
 
  private:
   enum class Phase {

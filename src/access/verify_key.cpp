@@ -3,6 +3,7 @@
 #include "access/digest.hpp"
 #include "base/base64.hpp"
 #include "base/c_ptr.hpp"
+#include "base/checksum.hpp"
 #include "base/ensure.hpp"
 
 #include <algorithm>
@@ -89,6 +90,7 @@ Result<VerifyKey> VerifyKey::from_secret(std::string secret) {
     return failure("an HS256 secret needs {} bytes or more, but this one has {}",
                    kSigningSecretSizeMin, secret.size());
   VerifyKey key;
+  key.fingerprint_ = checksum(secret);
   key.secret_ = std::move(secret);
   return key;
 }
@@ -173,6 +175,12 @@ Result<VerifyKey> VerifyKey::from_handle(Handle key) {
   } else {
     return failure("this is not an RSA, P-256 or Ed25519 key");
   }
+  unsigned char* der = nullptr;
+  const int size = i2d_PUBKEY(key.get(), &der);
+  if (size <= 0) return failure("this is not a valid public key");
+  out.fingerprint_ =
+      checksum(ByteView(reinterpret_cast<const char*>(der), static_cast<std::size_t>(size)));
+  OPENSSL_free(der);
   out.key_ = std::move(key);
   return out;
 }

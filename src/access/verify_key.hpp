@@ -39,6 +39,8 @@ class VerifyKey {
   static Result<VerifyKey> from_ed25519(std::string_view x);
 
   [[nodiscard]] SignatureAlgorithm algorithm() const { return algorithm_; }
+  // Returns a checksum of the key that is the same in every file format.
+  [[nodiscard]] std::uint64_t fingerprint() const { return fingerprint_; }
 
   // Returns whether the signature is valid. It has the JWS format: for ES256, r and s with 32 bytes
   // each. Takes about 0.1 ms, except for HS256, which is fast.
@@ -55,6 +57,7 @@ class VerifyKey {
   static Result<VerifyKey> from_pem_block(std::string_view block);
 
   SignatureAlgorithm algorithm_ = SignatureAlgorithm::hs256;
+  std::uint64_t fingerprint_ = 0;
   std::string secret_;  // The secret, for HS256.
   Handle key_;          // The public key, for the other algorithms.
 };

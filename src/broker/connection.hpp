@@ -124,6 +124,7 @@ struct Connection {
   std::uint32_t measured_bytes = 0;
   std::uint32_t page_bytes = 0;  // The bytes that pace() has counted in this page.
   SessionId session = SessionId::none;
+  Credential credential = Credential::transport;
   std::uint16_t max_topic_alias = 0;  // The Topic Alias Maximum announced in CONNACK.
   std::uint16_t outstanding = 0;      // The deliveries in flight on this connection.
   std::uint16_t incoming = 0;         // The unreleased QoS 2 messages received on this connection.

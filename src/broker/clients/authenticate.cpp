@@ -50,6 +50,7 @@ void continue_exchange(Step& step, Connection& connection, const mqtt::Propertie
     return scram_failed(step, connection, attempt);
   if (reply.kind == ScramServer::Reply::Kind::success) {
     scram_succeeded(step, *attempt, reply.user);
+    connection.credential = credential_of(scram.entry());
     connection.login->scram.reset();
     // [MQTT-4.12.1-1]: re-authentication cannot change the user of the session.
     if (!connecting && reply.user != connection.user_name)
@@ -59,6 +60,8 @@ void continue_exchange(Step& step, Connection& connection, const mqtt::Propertie
       return refuse(step, connection, ReasonCode::bad_user_name_or_password,
                     "the user name is not the one of the client's certificate");
     connection.user_name = reply.user;
+    if (is_login_revoked(step, connection))
+      return refuse(step, connection, ReasonCode::not_authorized, kLoginRevoked);
     if (connecting) return accept(step, connection, reply.data);
   }
   const bool done = reply.kind == ScramServer::Reply::Kind::success;

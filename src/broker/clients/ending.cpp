@@ -1,6 +1,8 @@
 #include "broker/clients/ending.hpp"
 
 #include "broker/clients/connect.hpp"
+#include "broker/clients/leave.hpp"
+#include "broker/clients/logins.hpp"
 #include "broker/clients/will.hpp"
 #include "broker/messages/share.hpp"
 
@@ -98,6 +100,8 @@ void continue_ending(Step& step) {
       Connection* connection = later.context.clients.connections.find(successor.first);
       if (connection == nullptr || connection->phase != ConnectionPhase::queued) return;
       connection->phase = ConnectionPhase::verifying;
+      if (is_login_revoked(later, *connection))
+        return refuse(later, *connection, mqtt::ReasonCode::not_authorized, kLoginRevoked);
       accept(later, *connection, successor.second);
     });
 }

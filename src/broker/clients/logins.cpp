@@ -137,6 +137,7 @@ bool respond_at_once(Step& step, Connection& connection, const Login& login) {
   BrokerContext& context = step.context;
   if (login.kind == Login::Kind::granted) {
     connection.user_name = login.user;
+    connection.credential = login.user.empty() ? Credential::anonymous : Credential::transport;
     accept(step, connection, {});
   } else if (login.kind == Login::Kind::not_authorized) {
     refuse(step, connection, ReasonCode::not_authorized, login.reason);
@@ -151,6 +152,7 @@ bool respond_at_once(Step& step, Connection& connection, const Login& login) {
     if (verdict == LoginMemory::Verdict::valid) {
       ++context.telemetry.counters.logins_remembered;
       connection.user_name = *connection.connect->user_name;
+      connection.credential = login.check->credential();
       accept(step, connection, {});
     } else {
       ++context.telemetry.counters.logins_failed;
@@ -319,6 +321,7 @@ void respond_after_check(Step& step, Connection& connection, CheckResult&& resul
   }
   if (!result.granted) return refuse_after(step, connection, pause, result.reason);
   connection.user_name = std::move(result.user);
+  connection.credential = result.credential;
   if (!result.roles.empty() || !result.expires_at.is_never())
     connection.login = std::make_unique<LoginDetails>(LoginDetails{
         std::move(result.roles), {}, result.expires_at + step.context.logins.clock_ahead});
@@ -353,6 +356,12 @@ void login_checked(Step& step, PasswordChecked&& checked) {
       if (Connection* other = waiting_connection(later, id)) log_in(later, *other);
     });
   begin_checks(step);
+}
+
+bool is_login_revoked(const Step& step, const Connection& connection) {
+  return !step.context.policy.access->accepts(connection.credential, connection.user_name,
+                                              connection.origin->listener_number,
+                                              connection.origin->loopback);
 }
 
 void retry_login(Step& step, Connection& connection) {

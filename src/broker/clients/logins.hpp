@@ -26,6 +26,8 @@ struct Connection;
 struct Due;
 struct PasswordChecked;
 
+inline constexpr std::string_view kLoginRevoked = "its login is no longer valid";
+
 // A check that a password worker or auth.http_url is performing.
 struct LoginCheck {
   ConnectionId connection{};
@@ -96,6 +98,8 @@ void log_in(Step& step, Connection& connection);
 // Continues or refuses a login with the result from a password worker or auth.http_url. The result
 // is remembered for the next attempt even if the connection has been closed.
 void login_checked(Step& step, PasswordChecked&& checked);
+// Returns whether the rules have changed so that they no longer grant the connection's login.
+bool is_login_revoked(const Step& step, const Connection& connection);
 // Tries a login again that could not be checked earlier. Called by its timer.
 void retry_login(Step& step, Connection& connection);
 // Refuses a login that has waited too long for its check, or sets the timer again.

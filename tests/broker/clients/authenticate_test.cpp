@@ -144,6 +144,16 @@ TEST_CASE("an exchange whose password file was taken away meanwhile is refused")
   CHECK(client.next() == "CONNACK 0x8C");
 }
 
+TEST_CASE("a user who is deleted between the two steps of SCRAM is refused") {
+  Lab lab(quiet(), with_ann());
+  Client& client = lab.connect(first());
+  const auto challenge = client.take<mqtt::Auth>();
+  lab.primary().broker().replace_users(std::make_shared<const Access>(
+      Policy{Anonymous::nowhere, std::make_shared<const PasswordFile>(), {}}));
+  client.send(auth(ReasonCode::continue_authentication, proof(challenge, "secret")));
+  CHECK(client.next() == "CONNACK 0x87");
+}
+
 TEST_CASE("AUTH names the user of the certificate, or the client is refused") {
   Lab lab(quiet(), with_ann());
   for (const auto& [certified, answer] :
