@@ -182,6 +182,12 @@ bool Access::accepts(Credential credential, std::string_view user, std::uint16_t
          std::ranges::count(token_credentials_, credential) > 0;
 }
 
+bool Access::lists_user(std::string_view user) const {
+  return std::ranges::any_of(rules_, [user](const Rules& rules) {
+    return rules.passwords && rules.passwords->find(user) != nullptr;
+  });
+}
+
 bool Access::has_users(std::uint16_t listener) const {
   const PasswordFile* const file = passwords(listener);
   return (file != nullptr && file->count() > 0) || policy_.tokens || policy_.uses_http;

@@ -191,6 +191,9 @@ class Access {
     return rules_of(listener).passwords.get();
   }
 
+  // Returns whether the password file of any listener has the user.
+  [[nodiscard]] bool lists_user(std::string_view user) const;
+
   // Returns whether any password or token could be valid on the listener.
   [[nodiscard]] bool has_users(std::uint16_t listener) const;
 

@@ -76,7 +76,7 @@ class Broker {
   void reload(const Config& config, std::shared_ptr<const Access> access, Instant now,
               Effects& effects);
   // Does the same if `access` differs only in its users. They matter only to logins, so no
-  // connection or subscription is checked again. The caller disconnects removed users.
+  // connection or subscription is checked again. After either, call revoke_logins().
   void replace_users(std::shared_ptr<const Access> access);
 
   // These give access to admin commands, which read everything and make changes only through the

@@ -43,17 +43,6 @@ bool kick(Step& step, std::string_view client_id) {
   return true;
 }
 
-std::size_t kick_users(Step& step, const std::set<std::string, std::less<>>& users) {
-  std::vector<std::string> clients;
-  step.context.clients.connections.for_each([&](const Connection& one) {
-    if (one.phase == ConnectionPhase::ready && users.contains(std::string_view(one.user_name)))
-      clients.push_back(step.state.session(one.session)->client_id);
-  });
-  for (const std::string& client_id : clients)
-    step.run_or_defer([client_id](Step& later) { kick(later, client_id); });
-  return clients.size();
-}
-
 bool delete_session(Step& step, std::string_view client_id) {
   const bool kicked = kick(step, client_id);
   const Session* session = step.state.find_session(client_id);

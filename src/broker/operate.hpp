@@ -11,7 +11,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,9 +23,6 @@ inline constexpr std::size_t kOperatePage = 1'000;
 // Ends the client's connection with DISCONNECT 0x98 and publishes its will. A persistent session
 // stays. Returns false if the client is not connected.
 bool kick(Step& step, std::string_view client_id);
-
-// Kicks every client that has logged in as one of these users, and returns their number.
-std::size_t kick_users(Step& step, const std::set<std::string, std::less<>>& users);
 
 // Kicks the client and ends its session. Returns false if it has none.
 bool delete_session(Step& step, std::string_view client_id);

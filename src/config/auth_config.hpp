@@ -14,8 +14,9 @@ struct AuthConfig {
   std::string anonymous = "loopback";  // loopback | true | false
   std::string password_file;
   std::string acl_file;
-  bool sessions_by_user = true;  // Whether only a session's creator may resume or end it.
-  std::string jwt_keys;          // The path of the key file; empty if tokens are not accepted.
+  bool sessions_by_user = true;   // Whether only a session's creator may resume or end it.
+  bool keep_connections = false;  // Whether connections outlast their credentials.
+  std::string jwt_keys;           // The path of the key file; empty if tokens are not accepted.
   std::string jwt_issuer;
   std::string jwt_audience;
   std::string jwt_user_claim = "sub";

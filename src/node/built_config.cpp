@@ -43,7 +43,7 @@ Result<std::vector<BridgeSettings>> load_bridges(std::string_view text, const Co
   return bridges;
 }
 
-// Fills in the lines and the removed users, and returns the summary for the history.
+// Fills in the lines and the affected users, and returns the summary for the history.
 std::string describe_edits(const ConfigHistory& history, ConfigProposal& proposal) {
   if (history.newest() == nullptr) return "the first version";
   std::string summary;
@@ -56,6 +56,7 @@ std::string describe_edits(const ConfigHistory& history, ConfigProposal& proposa
     lines.push_back(std::move(diff.summary));
     for (const std::string& line : diff.lines) lines.push_back("  " + line);
     proposal.removed_users.merge(diff.removed_users);
+    proposal.changed_users.merge(diff.changed_users);
   }
   if (count > kSummaryLinesMax) summary += fmt::format("; and {} more", count - kSummaryLinesMax);
   return summary;

@@ -3,8 +3,8 @@
 #include "admin/forwarding.hpp"
 #include "admin/handlers/ask.hpp"
 #include "base/fmt.hpp"
-#include "broker/operate.hpp"
 #include "config/reload.hpp"
+#include "node/login_review.hpp"
 #include "node/node.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
@@ -412,33 +412,33 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
   using Swapped = std::pair<BuiltConfig, Lines>;
   const Reply<Swapped> reply;
   const auto swapped = std::make_shared<Swapped>(std::move(built), Lines());
+  const LoginReview logins(recorded);
   const auto swap = [this, swapped](Primary* primary) {
     std::swap(configuration_.in_force, swapped->first);
-    swapped->second = parts_.node.apply_new_config(
-        primary, differs_only_in_users(configuration_.in_force, swapped->first));
+    const bool only_users = differs_only_in_users(configuration_.in_force, swapped->first);
+    swapped->second = parts_.node.apply_new_config(primary, only_users);
+    return only_users;
   };
   const auto respond = [reply, swapped] { reply(std::move(*swapped)); };
   const auto refuse = [reply] { reply(failure(kRoleChanged)); };
   if (recorded == nullptr) {
     parts_.runner.post(
-        [=, this](Primary& primary, Instant) {
+        [=, this](Primary& primary, Instant now) {
           if (stamp_of(parts_.entries) != swapped->first.stamp) return refuse();
-          swap(&primary), respond();
+          logins.start(primary, now, swap(&primary));
+          respond();
         },
-        [=] { swap(nullptr), respond(); });
+        [=] { swap(nullptr), logins.skip(), respond(); });
   } else {
     parts_.runner.post(
         [=, this, based_on = recorded->based_on, puts = recorded->change.commit,
-         users = recorded->removed_users,
          bridges = recorded->bridges](Primary& primary, Instant now) {
           if (stamp_of(parts_.entries) != based_on || parts_.node.switches_over()) return refuse();
           Step step(primary.broker().context(), now, primary.effects());
           for (const ConfigPut& put : puts) step.apply(put);
-          swap(&primary);
+          const bool users_only = swap(&primary);
           if (bridges) append_lines(swapped->second, parts_.node.apply_bridges(*bridges, now));
-          if (const std::size_t count = users.empty() ? 0 : kick_users(step, users); count > 0)
-            swapped->second.push_back(
-                fmt::format("clients of removed users disconnected: {}", count));
+          logins.start(primary, now, users_only);
           const auto report = [=, this, version = parts_.entries.version()] {
             swapped->second.push_back(
                 fmt::format("version {} is in effect{}", version,
@@ -449,7 +449,9 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
         },
         refuse);
   }
-  return reply.wait(parts_.io, kFlushTimeout).map([](Swapped old) {
+  return reply.wait(parts_.io, kFlushTimeout).map([&](Swapped old) {
+    const Lines counts = logins.wait(parts_.io);
+    old.second.insert(old.second.begin(), counts.begin(), counts.end());
     return std::move(old.second);
   });
 }

@@ -164,13 +164,18 @@ Result<ConfigService::Lines> describe_losses(Runner& runner, const ConfigProposa
     lines = ask(runner, [wanted = *proposal.bridges](Primary& primary, Instant) {
       return bridge_losses(primary.broker().context(), wanted);
     });
-  if (!lines || proposal.removed_users.empty()) return lines;
+  if (!lines || (proposal.removed_users.empty() && proposal.changed_users.empty())) return lines;
   const auto counts = count_connected_users(runner);
   if (!counts) return tl::unexpected(counts.error());
+  const bool keeps = proposal.built.settings.config.auth.keep_connections;
   std::uint64_t sum = 0;
   for (const auto& [user, clients] : *counts)
-    if (proposal.removed_users.contains(user)) sum += clients;
-  lines->push_back(fmt::format("clients of removed users that would be disconnected: {}", sum));
+    if (proposal.removed_users.contains(user) || (!keeps && proposal.changed_users.contains(user)))
+      sum += clients;
+  lines->push_back(fmt::format("clients of these users that would be disconnected: {}", sum));
+  if (!proposal.removed_users.empty() && !keeps &&
+      proposal.built.settings.config.auth.sessions_by_user)
+    lines->emplace_back("the sessions of removed users would end, with their queued messages");
   return lines;
 }
 

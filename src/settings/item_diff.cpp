@@ -56,6 +56,7 @@ ItemDiff diff_of_users(const ItemContent& before, const ItemContent& after) {
   for (const auto& one : gone) removed.push_back(one.first);
   ItemDiff diff;
   diff.removed_users = {removed.begin(), removed.end()};
+  diff.changed_users.insert(changed.begin(), changed.end());
   for (const auto& [verb, names] :
        {std::pair{"removed", &removed}, {"added", &added}, {"new password for", &changed}}) {
     add_names(diff.summary, verb, *names);

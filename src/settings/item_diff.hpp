@@ -17,6 +17,7 @@ struct ItemDiff {
   std::string summary;             // One short line: "passwd: removed carl".
   std::vector<std::string> lines;  // The details, such as "+ 12: topic read hall/#"; at most 200.
   std::set<std::string, std::less<>> removed_users;
+  std::set<std::string, std::less<>> changed_users{};  // The users with a new password hash.
 };
 
 ItemDiff diff_of(std::string_view name, const ItemContent& before, const ItemContent& after);

@@ -61,7 +61,7 @@ constexpr Command kUserCommands[] = {
 
     {.name = "passwd delete",
      .group = Group::security,
-     .description = "Deletes a user on both nodes, and disconnects its clients.",
+     .description = "Deletes a user on both nodes, disconnects its clients and ends its sessions.",
      .effect = Effect::configures,
      .response = Response::rows,
      .arguments = {kPasswordUser, kPasswordPath, kUsersItem, kDryRun, kIfVersion, kAuthor},

@@ -92,6 +92,11 @@ constexpr ConfigOption kNodeOptions[] = {
      "Whether only the user who created a session may resume or end it. If false, any user who "
      "connects with the same client id gets the session's messages, which suits accounts that "
      "share devices. The session of an anonymous client is always open to everyone."},
+    {"auth.keep_connections", [](Config& c) -> ConfigField { return &c.auth.keep_connections; },
+     any(), kLive,
+     "Whether clients stay connected when their password is replaced, their token's key is "
+     "removed or anonymous access ends. Set it during a planned rotation; setting it back to false "
+     "disconnects them. Deleting a user still disconnects its clients, but keeps their sessions."},
     {"auth.trust", [](Config& c) -> ConfigField { return &c.trust_rules; }, any(), kLive,
      "Grants a trusted role to clients: 'ROLE user NAME', or 'ROLE address NETWORK' for clients "
      "that do not log in. Repeat the key for more rules. The role bridge is for bridges that "

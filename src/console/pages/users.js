@@ -64,7 +64,7 @@ const addMany = (item) => formDialog({
 
 const resetPassword = (item, user) => formDialog({
   title: `A new password for ${nameOf(user)}`, submit: 'Review', fields: html`<${PasswordFields} />`,
-  text: 'Connected devices stay connected. They need the new password when they next connect.',
+  text: 'Devices that use the old password are disconnected, unless auth.keep_connections is set.',
   onSubmit: (values) => savePassword({ ...values, item, user },
     { title: `Replace the password of ${nameOf(user)}`, submit: 'Replace password', done: 'The password was replaced.' }),
 }).then(showPasswords);

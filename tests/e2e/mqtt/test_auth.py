@@ -102,7 +102,7 @@ def test_many_logins(guarded, version):
         client.drop()
 
 
-@rule("SIGHUP reads the password file again; who is connected stays")
+@rule("SIGHUP reads the password file again, and ends the logins with a replaced password")
 def test_password_reload(daemon, tmp_path, version):
     path = written(tmp_path / "passwords", scram_line("user", "old"))
     one = daemon(f"--auth.password_file={path}")
@@ -112,7 +112,7 @@ def test_password_reload(daemon, tmp_path, version):
         one.connected(version, user="user", password="new").disconnect()
         with one.client(version) as refused:
             refused.connect(user="user", password="old", reason=BAD_PASSWORD.get(version, 4))
-        before.ping()
+        before.expect_refusal(0x98)
 
 
 @rule("a listener on all addresses lets nobody in without a name, but one on a loopback does", ALL)

@@ -162,14 +162,15 @@ def test_rotation(daemon, tmp_path, version):
         reload(one)
         for key in (old, new):
             one.connected(version, password=key.token()).disconnect()
+        before.ping()
         key_set(path, new)
         reload(one)
+        before.expect_refusal(0x98)
         refused(one, version, old.token(), "kid matches no key")
         path.write_text('{"keys":[')
         one.process.send_signal(signal.SIGHUP)
         one.await_text("Nothing was changed. auth.jwt_keys")
         one.connected(version, password=new.token()).disconnect()
-        before.ping()
 
 
 @rule("a connection is closed when its token expires", BOTH)
