@@ -175,7 +175,9 @@ Result<ConfigService::Lines> describe_losses(Runner& runner, const ConfigProposa
   lines->push_back(fmt::format("clients of these users that would be disconnected: {}", sum));
   if (!proposal.removed_users.empty() && !keeps &&
       proposal.built.settings.config.auth.sessions_by_user)
-    lines->emplace_back("the sessions of removed users would end, with their queued messages");
+    lines->emplace_back(proposal.discards_queues
+                            ? "the user's sessions would end, with their queued messages"
+                            : "the sessions of removed users would end, unless they have messages");
   return lines;
 }
 
@@ -270,6 +272,7 @@ Result<ConfigRows> ConfigService::change(const View& view, ConfigEdits edits,
   auto proposal = propose_config({std::move(edits.items), author, view.now}, view.in_force.local,
                                  view.history, view.in_force);
   if (!proposal) return unchanged(proposal.error());
+  proposal->discards_queues = arguments.contains("user");  // The operator has named that user.
   const bool differs = !proposal->edits.empty();
   Lines lines = proposal->setting_lines;
   lines.insert(lines.end(), proposal->file_lines.begin(), proposal->file_lines.end());

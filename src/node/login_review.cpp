@@ -9,13 +9,14 @@ namespace tandemq {
 LoginReview::LoginReview(const ConfigProposal* proposal) {
   if (proposal == nullptr) return;
   *removed_ = proposal->removed_users;
+  discards_queues_ = proposal->discards_queues;
   keeps_passwords_ = removed_->empty() && proposal->changed_users.empty();
 }
 
 void LoginReview::start(Primary& primary, Instant now, bool only_users) const {
   if (only_users && keeps_passwords_) return skip();
   Step step(primary.broker().context(), now, primary.effects());
-  revoke_logins(step, std::move(*removed_),
+  revoke_logins(step, std::move(*removed_), discards_queues_,
                 [reply = reply_](RevocationCounts counts) { reply(counts); });
 }
 
@@ -29,6 +30,8 @@ std::vector<std::string> LoginReview::wait(const asio::io_context& core) const {
   add("clients with a revoked login disconnected", counts->disconnected);
   add("clients with a revoked login kept by auth.keep_connections", counts->kept);
   add("sessions of removed users ended", counts->sessions);
+  add("sessions of removed users kept for their messages (see 'sessions delete')",
+      counts->kept_sessions);
   return lines;
 }
 

@@ -29,6 +29,7 @@ class LoginReview {
 
   Reply<RevocationCounts> reply_;
   std::shared_ptr<Users> removed_ = std::make_shared<Users>();
+  bool discards_queues_ = false;
   bool keeps_passwords_ = false;  // Whether all earlier passwords are known to stay valid.
 };
 

@@ -67,6 +67,9 @@ Result<RowSource> show_config(const AdminContext& admin, const Json& arguments) 
 
 // Runs `config set`, and `config unset`, which has no values.
 Result<RowSource> set_config(const AdminContext& admin, const Json& arguments) {
+  if (arguments.contains("value") && !item_of_setting(text_of(arguments, "key")).empty() &&
+      arguments["value"].empty())
+    return failure("'config set' needs VALUE.");
   const auto editor =
       [key = text_of(arguments, "key"),
        values = arguments.value("value", std::vector<std::string>())](const ConfigView& view) {

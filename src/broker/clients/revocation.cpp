@@ -13,6 +13,7 @@ namespace {
 
 struct Revocation {
   std::set<std::string, std::less<>> removed_users;
+  bool discards_queues = false;
   std::function<void(RevocationCounts)> done;
   RevocationCounts counts;
   std::size_t next_connected = 1;  // The id of the next session whose connection is checked.
@@ -60,8 +61,12 @@ bool revoke_next_session(Step& step, Revocation& work) {
     return false;
   const auto id = static_cast<SessionId>(work.next_offline++);
   const Session* const session = step.state.session(id);
-  if (session != nullptr && is_user_gone(step, work, session->user_name) &&
-      step.context.clients.connections.of(id) == nullptr) {
+  if (session == nullptr || !is_user_gone(step, work, session->user_name) ||
+      step.context.clients.connections.of(id) != nullptr)
+    return true;
+  if (session->outgoing.size() > 0 && !work.discards_queues) {
+    ++work.counts.kept_sessions;
+  } else {
     ++work.counts.sessions;
     end_session(step, id, DropReason::session_ended);
   }
@@ -80,9 +85,10 @@ void continue_revocation(Step& step, const std::shared_ptr<Revocation>& work) {
 }  // namespace
 
 void revoke_logins(Step& step, std::set<std::string, std::less<>> removed_users,
-                   std::function<void(RevocationCounts)> done) {
+                   bool discards_queues, std::function<void(RevocationCounts)> done) {
   const auto work = std::make_shared<Revocation>();
   work->removed_users = std::move(removed_users);
+  work->discards_queues = discards_queues;
   work->done = std::move(done);
   step.run_or_defer([work](Step& later) { continue_revocation(later, work); });
 }

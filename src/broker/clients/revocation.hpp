@@ -13,14 +13,17 @@ namespace tandemq {
 
 struct RevocationCounts {
   std::size_t disconnected = 0;
-  std::size_t kept = 0;      // The revoked connections that auth.keep_connections has spared.
-  std::size_t sessions = 0;  // The stored sessions of removed users that were ended.
+  std::size_t kept = 0;           // The revoked connections that auth.keep_connections has spared.
+  std::size_t sessions = 0;       // The stored sessions of removed users that were ended.
+  std::size_t kept_sessions = 0;  // Those that stay because they have messages.
 };
 
 // Disconnects the clients whose logins are no longer valid, discards the waiting wills and the
 // sessions of `removed_users`, and then calls `done`. Work that exceeds the time slice is deferred,
-// so no packet of a revoked client is handled in the meantime.
+// so no packet of a revoked client is handled in the meantime. A session with messages ends only
+// with `discards_queues`, because a truncated password file must lose nothing that was
+// acknowledged.
 void revoke_logins(Step& step, std::set<std::string, std::less<>> removed_users,
-                   std::function<void(RevocationCounts)> done);
+                   bool discards_queues, std::function<void(RevocationCounts)> done);
 
 }  // namespace tandemq

@@ -33,7 +33,7 @@ RevocationCounts revoke_in_slices(Lab& lab, Policy rules, const char* removed_us
   std::optional<RevocationCounts> result;
   lab.context().ongoing.slice_is_over = [] { return true; };
   Step step(lab.context(), lab.now, lab.primary().effects());
-  revoke_logins(step, removed, [&result](RevocationCounts counts) { result = counts; });
+  revoke_logins(step, removed, true, [&result](RevocationCounts counts) { result = counts; });
   lab.primary().broker().tick(lab.now, lab.primary().effects());
   CHECK_FALSE(result.has_value());
   while (lab.primary().broker().has_deferred())

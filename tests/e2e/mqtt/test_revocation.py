@@ -7,6 +7,7 @@ import pytest
 from support import wire
 from support.ctl import ctl_of
 from support.logins import Scram, as_user, auth, begin, challenge_of, scram_line, written
+from support.sessions import keep
 from support.tokens import AUDIENCE, ISSUER, Key, key_set
 
 PASSWORD_LOGINS = {"password", "remembered", "scram"}
@@ -66,3 +67,22 @@ def test_a_change_ends_exactly_the_logins_that_it_revokes(daemon, tmp_path, chan
                 client.expect(wire.DISCONNECT, reason=0x98)
             else:
                 client.ping()
+
+
+@pytest.mark.parametrize("by_command", [False, True])
+def test_only_the_command_discards_the_messages_of_a_removed_user(daemon, tmp_path, by_command):
+    users = written(tmp_path / "passwords", scram_line("bob", "secret"))
+    broker = daemon(f"--auth.password_file={users}")
+    for name in ("waiting", "empty"):
+        with broker.connected(client_id=name, user="bob", password="secret",
+                              **keep(wire.V5)) as client:
+            client.subscribe((name, 1))
+    with broker.connected() as sender:
+        sender.publish("waiting", b"x", 1)
+    if by_command:
+        ctl_of(broker).text("passwd", "delete", "bob")
+    else:
+        users.write_text("")
+        assert "kept for their messages" in ctl_of(broker).text("config", "reload")
+    assert not broker.ask("sessions show", client="empty")
+    assert bool(broker.ask("sessions show", client="waiting")) != by_command
