@@ -62,13 +62,12 @@ tandemq writes persistent messages to disk, and in a pair it also replicates the
 **Where tandemq loses:**
 
 - **Many quiet devices.** This is the typical load in a plant. A single node uses about as much CPU
-  as Mosquitto, and a pair uses more than twice as much.
+  as Mosquitto, and a new pair (`flushed`) about 1.4 times as much. With `written`, which commits
+  more often, a pair uses more than twice as much.
 - **Latency.** Mosquitto acknowledges a message from memory, many times faster than tandemq can
   commit it for a persistent session.
-- **Large payloads.** A pair uses about ten times as much CPU as Mosquitto, because it encrypts the
+- **Large payloads.** A pair uses about seven times as much CPU as Mosquitto, because it encrypts the
   data for the standby, and checksums and writes it on both nodes.
-- **Frequent retained updates.** tandemq logs every update, whereas FlashMQ only replaces a value in
-  memory.
 - **Startup with a long queue.** Startup time grows with the number of queued messages.
 - **Disk wear.** tandemq writes several times the payload size, which matters on an SD card or eMMC.
 
