@@ -84,6 +84,7 @@ def test_a_grant_waits_for_the_faulty_rules_that_would_limit_it(daemon, tmp_path
 
 def test_a_standby_sends_its_restrictions_and_denies_only_when_it_leads(pair, tmp_path):
     one = pair(own=lambda name: [configure(tmp_path / name, "true")], **SHIPPED)
+    one.await_equal()
     standby = one.standby
     configure(tmp_path / standby.name, "false", password_file=passwd("anna"), acl_file="nonsense\n")
     standby.restart()
@@ -103,6 +104,7 @@ def test_a_standby_sends_its_restrictions_and_denies_only_when_it_leads(pair, tm
 def test_a_node_that_loses_a_line_unsets_nothing(pair, tmp_path, lost):
     files = {"password_file": passwd(*USERS), "acl_file": RULES}
     one = pair(own=lambda name: [configure(tmp_path / name, "false", **files)], **SHIPPED)
+    one.await_equal()
     del files[lost]
     for _ in one.nodes:
         configure(tmp_path / one.standby.name, "false", **files)
