@@ -29,7 +29,7 @@ def publishers(port):
     """Returns the users who can publish. None is a stranger."""
     def publishes(user):
         with Client(port) as client:
-            client.send(wire.connect("probe", login=user and (user, "secret")))
+            client.send(wire.connect(f"probe-{user}", login=user and (user, "secret")))
             return client.expect(wire.CONNACK).reason == 0 and \
                 client.publish("hall/1", b"x", 1).reason < 0x80
 
