@@ -123,7 +123,7 @@ class Ring {
   }
 
   void resize(std::uint32_t capacity) {
-    T* const slots = new T[capacity];
+    auto* const slots = new T[capacity];
     for (std::uint32_t i = 0; i < size_; ++i) slots[i] = std::move((*this)[i]);
     delete[] slots_;
     slots_ = slots;
@@ -137,7 +137,7 @@ class Ring {
   void add_chunks() {
     const std::size_t count = capacity_ / kChunk;
     const std::size_t first = head_ / kChunk;
-    T** const chunks = new T* [2 * count] {};
+    auto** const chunks = new T* [2 * count] {};
     for (std::size_t i = 0; i < count; ++i)
       chunks[i] = is_long() ? chunks_[(first + i) % count] : slots_;
     if (is_long()) delete[] chunks_;

@@ -119,7 +119,7 @@ Result<RowSource> edit_one_user(const AdminContext& admin, const Json& arguments
 ItemContent current_user_file(const AdminContext& admin, const Json& arguments) {
   if (const auto view = read_config(admin))
     if (const auto name = choose_user_item(view->active, text_of(arguments, "item")))
-      if (const auto content = view->item(*name); content && *content) return *content;
+      if (ItemContent content = view->item(*name).value_or(nullptr)) return content;
   return make_content(std::string());
 }
 
