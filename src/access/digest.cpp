@@ -70,6 +70,26 @@ std::string hmac_sha512(std::string_view key, std::string_view data) {
   return hmac(EVP_sha512(), key, data);
 }
 
+Sha256Prefix Sha256Prefix::followed_by(std::string_view bytes) const {
+  Sha256Prefix longer;
+  longer.context_.reset(EVP_MD_CTX_new(), EVP_MD_CTX_free);
+  EVP_MD_CTX* const next = longer.context_.get();
+  const bool is_done = next != nullptr &&
+                       (context_ ? EVP_MD_CTX_copy_ex(next, context_.get())
+                                 : EVP_DigestInit_ex(next, EVP_sha256(), nullptr)) == 1 &&
+                       EVP_DigestUpdate(next, bytes.data(), bytes.size()) == 1;
+  ENSURE(is_done, "OpenSSL hashes");
+  return longer;
+}
+
+std::string Sha256Prefix::hash() const {
+  const Sha256Prefix copy = followed_by({});  // The final step spoils a context.
+  Block out{};
+  const int done = EVP_DigestFinal_ex(copy.context_.get(), out.data(), nullptr);
+  ENSURE(done == 1, "OpenSSL hashes");
+  return text_of(out, kSha256Size);
+}
+
 HmacSha256::HmacSha256(std::string_view key) {
   EVP_MAC* kind = EVP_MAC_fetch(nullptr, OSSL_MAC_NAME_HMAC, nullptr);
   ENSURE(kind != nullptr, "OpenSSL has HMAC");

@@ -11,6 +11,7 @@
 #include <string_view>
 
 struct evp_mac_ctx_st;  // OpenSSL's EVP_MAC_CTX.
+struct evp_md_ctx_st;   // OpenSSL's EVP_MD_CTX.
 
 namespace tandemq {
 
@@ -21,6 +22,18 @@ std::string sha256(std::string_view data);
 std::string sha512(std::string_view data);
 std::string hmac_sha256(std::string_view key, std::string_view data);
 std::string hmac_sha512(std::string_view key, std::string_view data);
+
+// The state of SHA-256 after the beginning of a text. An immutable value that is cheap to copy, so
+// texts that begin alike can share the work.
+class Sha256Prefix {
+ public:
+  [[nodiscard]] Sha256Prefix followed_by(std::string_view bytes) const;
+  // Returns sha256() of the bytes so far.
+  [[nodiscard]] std::string hash() const;
+
+ private:
+  std::shared_ptr<evp_md_ctx_st> context_;  // Null before the first bytes.
+};
 
 // An HMAC for many messages under one key, which is set up once. Messages are added in pieces.
 class HmacSha256 {

@@ -160,7 +160,7 @@ Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRe
   if (!proposal.edits.empty()) {
     ++proposal.version;
     proposal.change = history.append(proposal.edits, request.at, std::move(request.author),
-                                     describe_edits(history, proposal));
+                                     describe_edits(history, proposal), request.hashes);
   }
   auto built = build_config(local, history.with(proposal.change, proposal.edits), last);
   if (!built) return tl::unexpected(std::move(built.error()));

@@ -75,6 +75,7 @@ struct ConfigRequest {
   std::vector<ItemEdit> edits;
   std::string author;
   Instant at;
+  HashCache* hashes = nullptr;
 };
 // Applies the edits to a copy of the history, and builds and checks the result. Any error rejects
 // the whole request.

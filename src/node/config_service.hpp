@@ -157,6 +157,7 @@ class ConfigService {
   std::string unused_problem_;                       // See unused_file_problem().
   std::string save_error_;                           // The worker's last error in save_bases().
   std::chrono::steady_clock::time_point review_at_;  // The worker reviews no files before this.
+  HashCache hashes_;                                 // Belongs to the worker.
   asio::steady_timer timer_;
   asio::steady_timer review_timer_;
   asio::steady_timer managed_timer_;

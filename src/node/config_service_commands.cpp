@@ -269,8 +269,8 @@ Result<ConfigRows> ConfigService::change(const View& view, ConfigEdits edits,
   if (is_console_author(author))
     if (auto kept = check_mail_server(edits.items, view.in_force.settings.config.alert); !kept)
       return unchanged(kept.error());
-  auto proposal = propose_config({std::move(edits.items), author, view.now}, view.in_force.local,
-                                 view.history, view.in_force);
+  auto proposal = propose_config({std::move(edits.items), author, view.now, &hashes_},
+                                 view.in_force.local, view.history, view.in_force);
   if (!proposal) return unchanged(proposal.error());
   proposal->discards_queues = arguments.contains("user");  // The operator has named that user.
   const bool differs = !proposal->edits.empty();

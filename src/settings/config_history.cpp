@@ -1,6 +1,5 @@
 #include "settings/config_history.hpp"
 
-#include "access/digest.hpp"
 #include "base/checksum.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
@@ -231,14 +230,17 @@ Result<std::vector<ItemEdit>> ConfigHistory::effective(std::vector<ItemEdit> edi
 }
 
 ConfigChange ConfigHistory::append(const std::vector<ItemEdit>& edits, Instant at,
-                                   std::string author, std::string summary) const {
+                                   std::string author, std::string summary,
+                                   HashCache* cache) const {
   ConfigVersion next{number() + 1, at, std::move(author), std::move(summary), {}};
   if (newest() != nullptr) next.items = newest()->items;
   std::map<std::string, std::string_view> blocks;
   for (const ItemEdit& edit : edits) {
     StoredItem& item = next.items[edit.name];
-    item.hash = hash_of(edit.content);
-    item.blocks = edit.content ? cut_into_blocks(*edit.content, item.blocks, blocks) : "";
+    std::vector<HashedBlock> uncached;
+    std::vector<HashedBlock>& hashed = cache == nullptr ? uncached : (*cache)[edit.name];
+    item =
+        edit.content ? cut_into_blocks(*edit.content, item.blocks, hashed, blocks) : StoredItem();
   }
   ConfigChange change;
   for (const auto& [key, block] : blocks)
@@ -248,27 +250,36 @@ ConfigChange ConfigHistory::append(const std::vector<ItemEdit>& edits, Instant a
   return change;
 }
 
-// Returns the hashes of the text's blocks, and adds the blocks that it had to hash to `blocks`, by
-// key. Where the text continues like the old content, a comparison yields the same cut and hash.
-// That does not hold for the last old block, which ended only because its text did.
-std::string ConfigHistory::cut_into_blocks(std::string_view text, std::string_view old_hashes,
-                                           std::map<std::string, std::string_view>& blocks) const {
+// Returns the hashes of the text and its blocks, and adds the blocks that it had to cut to
+// `blocks`, by key. Where the text continues like the old content, a comparison yields the same cut
+// and hash. That does not hold for the last old block, which ended only because its text did.
+StoredItem ConfigHistory::cut_into_blocks(std::string_view text, std::string_view old_hashes,
+                                          std::vector<HashedBlock>& hashed,
+                                          std::map<std::string, std::string_view>& blocks) const {
   std::string hashes;
-  while (!text.empty()) {
+  Sha256Prefix prefix;
+  for (std::size_t index = 0; !text.empty(); ++index) {
     std::string hash(old_hashes.substr(0, kSha256Size));
     const ConfigPut* const old = entries_.find(config_block_key(hash));
+    std::string_view block;
     if (old_hashes.size() > kSha256Size && old != nullptr && text.starts_with(old->value)) {
-      text.remove_prefix(old->value.size());
+      block = old->value;
+      text.remove_prefix(block.size());
     } else {
-      const std::string_view block = take_block(text);
+      block = take_block(text);
       hash = sha256(block);
       blocks.emplace(config_block_key(hash), block);
     }
     if (const std::size_t at = old_hashes.find(hash); at != std::string_view::npos)
       old_hashes.remove_prefix(at + kSha256Size);
     hashes += hash;
+    if (index >= hashed.size() || hashed[index].hash != hash) {
+      hashed.resize(index);
+      hashed.push_back({std::move(hash), prefix.followed_by(block)});
+    }
+    prefix = hashed[index].prefix;
   }
-  return hashes;
+  return {prefix.hash(), std::move(hashes)};
 }
 
 // Also deletes the blocks of a change that was interrupted before its commit.

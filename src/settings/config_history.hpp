@@ -16,6 +16,7 @@
 // An immutable value; pure; any thread.
 #pragma once
 
+#include "access/digest.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "journal/config_entries.hpp"
@@ -86,6 +87,14 @@ Result<ItemContent> newest_content(const ConfigEntries& entries, std::string_vie
 
 using ContentsByHash = std::map<std::string, ItemContent>;
 
+struct HashedBlock {
+  std::string hash;     // Of this block alone.
+  Sha256Prefix prefix;  // Of the content up to the end of this block.
+};
+// The blocks of the content that was last hashed for each item, by name. Hashing resumes at the
+// first block that differs, so an outdated entry costs only time.
+using HashCache = std::map<std::string, std::vector<HashedBlock>>;
+
 class ConfigHistory {
  public:
   // Decodes the versions in the snapshot. Leaves out those that cannot be decoded, and items of the
@@ -126,17 +135,19 @@ class ConfigHistory {
   // changed since the version on which the edit is based.
   [[nodiscard]] Result<std::vector<ItemEdit>> effective(std::vector<ItemEdit> edits) const;
   // Returns the mutations that add a version with these edits, and delete versions beyond the
-  // limits.
+  // limits. Uses and updates `cache`, if there is one.
   [[nodiscard]] ConfigChange append(const std::vector<ItemEdit>& edits, Instant at,
-                                    std::string author, std::string summary) const;
+                                    std::string author, std::string summary,
+                                    HashCache* cache = nullptr) const;
   // Returns the history as it will be after the change. If the change's `edits` are given, their
   // contents are known to the result.
   [[nodiscard]] ConfigHistory with(const ConfigChange& change,
                                    const std::vector<ItemEdit>& edits = {}) const;
 
  private:
-  std::string cut_into_blocks(std::string_view text, std::string_view old_hashes,
-                              std::map<std::string, std::string_view>& blocks) const;
+  StoredItem cut_into_blocks(std::string_view text, std::string_view old_hashes,
+                             std::vector<HashedBlock>& hashed,
+                             std::map<std::string, std::string_view>& blocks) const;
   void delete_oldest(const ConfigVersion& next, ConfigChange& change) const;
 
   ConfigEntries entries_;

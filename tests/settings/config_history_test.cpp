@@ -7,8 +7,9 @@
 namespace tandemq {
 namespace {
 
-ConfigChange change_of(const ConfigHistory& history, const std::string& passwd) {
-  return history.append({{"passwd", make_content(passwd)}}, Instant{7}, "anna", "summary");
+ConfigChange change_of(const ConfigHistory& history, const std::string& passwd,
+                       HashCache* cache = nullptr) {
+  return history.append({{"passwd", make_content(passwd)}}, Instant{7}, "anna", "summary", cache);
 }
 
 std::string many_users(int count) {
@@ -56,6 +57,7 @@ TEST_CASE("after any edits, the blocks are those of the whole text, and the hist
   std::string text = many_users(3'000);
   ConfigHistory history({});
   std::vector<std::string> texts;
+  HashCache cache;
   for (int round = 0; round < 40; ++round) {
     for (auto count = random() % 3 + 1; count > 0; --count) {
       const std::size_t at = random() % 3 == 0 ? text.size() : random() % (text.size() + 1);
@@ -65,7 +67,8 @@ TEST_CASE("after any edits, the blocks are those of the whole text, and the hist
     }
     if (round % 10 == 9) text = texts.at(random() % texts.size());
     texts.push_back(text);
-    history = history.with(change_of(history, text));
+    history = history.with(change_of(history, text, round % 4 == 3 ? nullptr : &cache));
+    REQUIRE(history.item("passwd")->hash == sha256(text));
     const ConfigHistory empty({});
     const ConfigHistory whole = empty.with(change_of(empty, text));
     REQUIRE(history.item("passwd")->hash == whole.item("passwd")->hash);
