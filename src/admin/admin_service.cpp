@@ -1,5 +1,6 @@
 #include "admin/admin_service.hpp"
 
+#include "admin/commands/audit_rules.hpp"
 #include "admin/forwarding.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
@@ -13,8 +14,6 @@
 #include "core/disk_guard.hpp"
 #include "os/process_limits.hpp"
 
-#include <algorithm>
-#include <array>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -34,9 +33,7 @@ class RoutineReads {
   // period.
   bool is_repeat(const AdminCall& call) {
     const Command* const command = find_command(call.command);
-    if (!call.role || !call.error.empty() || command == nullptr ||
-        (command->effect != Command::Effect::reads &&
-         std::ranges::count(kRoutine, command->name) == 0))
+    if (!call.role || !call.error.empty() || command == nullptr || !is_routine(*command))
       return false;
     std::string key = fmt::format("{} {} {}", call.command, host_of(call.console), call.user);
     const std::lock_guard lock(mutex_);
@@ -48,11 +45,6 @@ class RoutineReads {
   }
 
  private:
-  // These need more than a viewer's role, but change nothing and show no payload.
-  static constexpr std::array<std::string_view, 11> kRoutine = {
-      "acl check",      "acl test",        "admin list",     "alert list",
-      "backup status",  "bridge settings", "config history", "config show",
-      "config version", "passwd list",     "token list"};
   static constexpr std::size_t kSeenMax = 10'000;
 
   std::mutex mutex_;  // Guards the members below.
@@ -116,13 +108,10 @@ Result<void> AdminService::start() {
   context_.emplace(
       AdminContext{parts_, *streams_, console_, diverged_, config_.data_dir, config_.node_id});
   CommandHandlers handlers = make_command_handlers(*context_);
-  CallReport report_call;
-  if (audit_log_.active()) {
-    report_call = [this, reads = std::make_shared<RoutineReads>()](AdminCall&& call) {
-      call.at = parts_.clock.now();
-      if (!reads->is_repeat(call)) audit_log_.put(std::move(call));
-    };
-  }
+  CallReport report_call = [this, reads = std::make_shared<RoutineReads>()](AdminCall&& call) {
+    call.at = parts_.clock.now();
+    if (!reads->is_repeat(call)) audit_log_.put(std::move(call));
+  };
   if (parts_.pair != nullptr) {
     parts_.pair->forwarded().start(forwarded_command_handler(handlers, report_call));
     handlers.forwarding = forwarding_through(parts_.pair->forwarder());
@@ -225,10 +214,8 @@ std::string AdminService::metrics(NodeStats stats) {
   if (auto core = ask_core(parts_.io, read, kMonitoringTimeout)) stats.core = std::move(*core);
   // The reports need the core thread too, and would wait for it longer than Prometheus does.
   if (stats.core) stats.bridges = bridge_reports(*context_).value_or(std::vector<BridgeReport>());
-  if (audit_log_.active()) {
-    stats.audit_lines = audit_log_.counts().lines;
-    stats.audit_lost = audit_log_.counts().lost;
-  }
+  stats.audit_lines = audit_log_.counts().lines;
+  stats.audit_lost = audit_log_.counts().lost;
   return metrics_text(stats, parts_.runner.timings());
 }
 

@@ -39,6 +39,7 @@ class AdminService {
   // the next Node of this process.
   void set_accepting(bool accepts);
   [[nodiscard]] AuditLog& audit() { return audit_log_; }
+  [[nodiscard]] const AuditLog& audit() const { return audit_log_; }
   [[nodiscard]] ConsoleService& console() { return console_; }
   [[nodiscard]] DivergedService& diverged() { return diverged_; }
   [[nodiscard]] AdminStreams& streams() { return *streams_; }

@@ -1,5 +1,6 @@
 #include "admin/forwarding.hpp"
 
+#include "admin/commands/audit_rules.hpp"
 #include "admin/commands/command.hpp"
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
@@ -83,18 +84,24 @@ Result<Json> execute_forwarded(const CommandHandlers& handlers, std::string_view
   name_caller(*head, call);
   const auto command = find_forwarded(call);
   if (!command) return tl::unexpected(command.error());
-  if (const auto checked = check_arguments(**command, *arguments); !checked)
+  if (const auto checked = check_arguments(**command, *arguments); !checked) {
+    call.error = kInvalidForAudit;
     return tl::unexpected(checked.error());
+  }
   if (const auto allowed = restrict_arguments(**command, call, *arguments); !allowed)
     return tl::unexpected(allowed.error());
   call.arguments = arguments_for_audit(**command, *arguments);
+  const auto failed = [&](const Error& error) {
+    call.error = error_for_audit(**command, *arguments, error.text);
+    return tl::unexpected(error);
+  };
   if ((*command)->response == Command::Response::record) {
     Result<Json> record = handlers.records.at(call.command)(*arguments);
-    if (!record) return record;
+    if (!record) return failed(record.error());
     return Json{{"record", std::move(*record)}};
   }
   Result<RowSource> source = handlers.rows.at(call.command)(*arguments);
-  if (!source) return tl::unexpected(source.error());
+  if (!source) return failed(source.error());
   next = [next_rows = std::move(*source)] {
     std::vector<Json> rows;
     const bool more = next_rows(rows);
@@ -129,7 +136,7 @@ ForwardedCommands::Handler forwarded_command_handler(CommandHandlers handlers, C
         AdminCall call;
         call.forwarded_by = node;
         Result<Json> page = execute_forwarded(handlers, request, call, next);
-        if (!page) call.error = excerpt(page.error().text);
+        if (!page && call.error.empty()) call.error = excerpt(page.error().text);
         if (report) report(std::move(call));
         return page;
       };

@@ -2,6 +2,8 @@
 
 #include "base/fmt.hpp"
 #include "base/platform.hpp"
+#include "base/utf8.hpp"
+#include "cli/terminal.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -84,6 +86,8 @@ Result<void> AdminClient::run(std::string_view command, const Json& arguments, b
   request.path = path_of(command);
   request.headers.emplace("Host", "localhost");
   request.headers.emplace("Content-Type", "application/json");
+  static const std::string person = sanitize(login_name());
+  request.headers.emplace("From", person);
   request.body = json_text(arguments);
   // The broker may close the connection while the request is being sent, so SIGPIPE is ignored. It
   // is restored when the response begins, because a closed standard output must end the program.

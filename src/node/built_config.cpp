@@ -149,6 +149,7 @@ Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRe
   if (!edits) return tl::unexpected(std::move(edits.error()));
   ConfigProposal proposal;
   proposal.edits = std::move(*edits);
+  proposal.author = request.author;
   proposal.based_on = history.stamp();
   proposal.version = history.number();
   for (const ItemEdit& edit : proposal.edits) {

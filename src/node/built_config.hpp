@@ -63,6 +63,7 @@ struct ConfigProposal {
   BuiltConfig built;
   std::uint64_t based_on = 0;  // The stamp of the previous version.
   std::uint64_t version = 0;
+  std::string author;
   std::vector<std::string> setting_lines;  // The changes, for the operator.
   std::vector<std::string> file_lines;
   std::set<std::string, std::less<>> removed_users;

@@ -219,6 +219,7 @@ Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
       put_in_force(proposal->built);
       for (const Lines* const lines : {&proposal->setting_lines, &proposal->file_lines})
         for (const std::string& line : *lines) parts_.log->info("start: {}", line);
+      parts_.node.audit_of (*proposal)();
       lead_edits_ = std::move(proposal->edits);
       std::vector<ConfigPut> puts = std::move(proposal->change.blocks);
       puts.insert(puts.end(), proposal->change.commit.begin(), proposal->change.commit.end());
@@ -432,10 +433,12 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
   } else {
     parts_.runner.post(
         [=, this, based_on = recorded->based_on, puts = recorded->change.commit,
-         bridges = recorded->bridges](Primary& primary, Instant now) {
+         bridges = recorded->bridges,
+         audit = parts_.node.audit_of(*recorded)](Primary& primary, Instant now) {
           if (stamp_of(parts_.entries) != based_on || parts_.node.switches_over()) return refuse();
           Step step(primary.broker().context(), now, primary.effects());
           for (const ConfigPut& put : puts) step.apply(put);
+          audit();
           const bool users_only = swap(&primary);
           if (bridges) append_lines(swapped->second, parts_.node.apply_bridges(*bridges, now));
           logins.start(primary, now, users_only);

@@ -322,6 +322,7 @@ void Node::note_storage(Problems& problems, Instant now) const {
   note(ProblemKind::kubernetes_api, pair.kubernetes_error);
   note(ProblemKind::config_refused, config_service_.problem());
   note(ProblemKind::archive_stalled, archiver_ ? archiver_->error() : "");
+  note(ProblemKind::audit_failed, admin_->audit().problem());
   note(ProblemKind::no_backup, problem_log_.backups().problem());
 }
 
@@ -366,7 +367,8 @@ void Node::wait_for_signal() {
 
 void Node::reload_and_log() {
   supervisor_.reloading();
-  reload(false, [this](const Result<std::vector<std::string>>&) {
+  reload(false, [this](const Result<std::vector<std::string>>& lines) {
+    audit_signal(lines.has_value());
     supervisor_.ready(runner_.leads() ? "serving" : "following");
   });
 }
@@ -382,7 +384,8 @@ void Node::reload(bool force, Reloaded reloaded) {
     }
     reloaded(std::move(lines));
   };
-  config_service_.reload(force, [this, force, report](Lines lines) {
+  config_service_.reload(force, [this, force, report, before = config_](Lines lines) {
+    audit_own_settings(before);
     if (!lines) return report(std::move(lines));
     log_->set_level(log_level_of(config_.log_level));
     // A file that a bridge names may have been fixed. During a switchover the log must not grow.

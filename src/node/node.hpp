@@ -79,6 +79,9 @@ class Node {
   // Makes `wanted` the active bridges, and returns lines about the messages that this affects. Only
   // for a primary, in the step that records a version.
   std::vector<std::string> apply_bridges(const std::vector<BridgeSettings>& wanted, Instant now);
+  // Returns a function that writes the changes of `proposal` to the audit trail. Any thread, but
+  // only the core thread may call the function.
+  [[nodiscard]] std::function<void()> audit_of(const ConfigProposal& proposal);
   // Null without a peer. Any thread.
   [[nodiscard]] PairService* pair() const { return pair_.get(); }
   [[nodiscard]] AdminStreams& streams() { return admin_->streams(); }
@@ -102,6 +105,10 @@ class Node {
   [[nodiscard]] std::function<Lsn()> archived() const;
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] CoreStats stats() const;
+
+  // node_audit.cpp
+  void audit_signal(bool has_reloaded);
+  void audit_own_settings(const Config& before);
 
   // node_bridges.cpp
   void start_bridges();  // Starts the active bridges, and stops all others.

@@ -22,14 +22,15 @@ struct SocketPeer {
 struct AdminCall {
   Instant at;
   std::optional<SocketPeer> peer{};  // Unset for the console, or if it is unknown.
-  std::string user{};                // The user of a console session.
+  std::string user{};                // The user of a console session or of tandemqctl.
   std::string console{};             // The address of a console session: "192.0.2.7:50123".
-  std::string command{};             // The command's name, or the path if it is unknown.
+  std::string command{};             // The command's name, or kUnknownForAudit.
   Json arguments = Json::object();   // Redacted by arguments_for_audit().
   std::string error{};               // Empty if the command succeeded or its stream began.
   std::uint64_t count = 0;     // Refused logins since the last reported one; 0 for other calls.
   std::string forwarded_by{};  // The standby that forwarded the call, or empty.
   std::optional<ConsoleRole> role{};  // Unset for the admin socket, which may run every command.
+  bool is_signal = false;             // True for a reload by SIGHUP, whose sender is unknown.
 };
 
 // Checks that the caller's role may run the command. The error is for the caller.
@@ -40,9 +41,5 @@ Result<void> restrict_arguments(const Command& command, const AdminCall& call, J
 // Returns the author of the versions that this user of the console makes: "anna, console".
 std::string console_author(std::string_view user);
 bool is_console_author(std::string_view author);
-
-// Returns a copy of a command's arguments for the audit trail. Payloads and other bulk data are
-// replaced by their size, as in "payload_size", and secret values by "(hidden)".
-Json arguments_for_audit(const Command& command, const Json& arguments);
 
 }  // namespace tandemq

@@ -26,7 +26,6 @@ constexpr Command kAlertCommands[] = {
      .response = Response::rows,
      .arguments = {secret(text("webhook", "The URL to which alerts are posted.")),
                    secret(text("heartbeat_url", "The URL that the primary requests every minute.")),
-                   // A login in this URL is refused, but only after the call has been audited.
                    secret(text("smtp", "The mail server: smtp://HOST:PORT or smtps://HOST:PORT.")),
                    text("smtp_tls", "Whether STARTTLS is required: auto, required or off."),
                    text(

@@ -3,6 +3,7 @@
 #include "admin/http/command_dispatcher.hpp"
 #include "admin/http/http_loop.hpp"
 #include "base/ensure.hpp"
+#include "base/excerpt.hpp"
 
 #include <cerrno>
 #include <cstring>
@@ -34,6 +35,7 @@ void serve_command(HttpConnection& connection, CommandDispatcher& calls) {
     if (connection.request().method != "POST" || !connection.request().path.starts_with("/v1/"))
       return fail(response, 404, "Commands are sent as POST /v1/COMMAND.");
     AdminCall call;
+    call.user = excerpt(connection.request().from);
     ucred peer{};
     socklen_t size = sizeof peer;
     if (getsockopt(connection.socket(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0)

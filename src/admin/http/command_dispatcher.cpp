@@ -1,7 +1,7 @@
 #include "admin/http/command_dispatcher.hpp"
 
+#include "admin/commands/audit_rules.hpp"
 #include "base/ensure.hpp"
-#include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 
 #include <algorithm>
@@ -72,16 +72,20 @@ CommandDispatcher::CommandDispatcher(CommandHandlers handlers, CallReport report
 
 void CommandDispatcher::respond(HttpConnection& connection, httplib::Response& response,
                                 AdminCall call, const CallerRights& rights) {
-  // The caller chooses parts of both texts, and the audit trail keeps them.
-  call.error = excerpt(execute(connection, call, response, rights));
-  call.command = excerpt(call.command);
+  call.error = execute(connection, call, response, rights);
   report(std::move(call));
 }
 
 // With the Content-Length, a client can tell that a download has broken off.
-bool CommandDispatcher::start_download(std::string_view ticket, httplib::Response& response) const {
+bool CommandDispatcher::start_download(std::string_view ticket, const std::string& address,
+                                       httplib::Response& response) const {
   const auto file = handlers_.download ? handlers_.download(ticket) : std::nullopt;
   if (!file) return false;
+  AdminCall call;
+  call.console = address;
+  call.command = "download";
+  call.arguments = {{"file", file->name}, {"bytes", file->bytes}};
+  report(std::move(call));
   response.status = 200;
   response.set_header("Content-Disposition",
                       fmt::format("attachment; filename=\"{}\"", file->name));
@@ -109,9 +113,12 @@ std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& ca
                                        httplib::Response& response, const CallerRights& rights) {
   const IncomingRequest& request = connection.request();
   const Command* command = command_at(request.path);
-  call.command = command == nullptr ? request.path : std::string(command->name);
-  if (command == nullptr || !is_for_broker(*command))
-    return refuse(response, 404, fmt::format("Unknown command '{}'.", request.path));
+  if (command == nullptr || !is_for_broker(*command)) {
+    call.command = kUnknownForAudit;
+    settings_.refuse(response, 404, fmt::format("Unknown command '{}'.", request.path));
+    return "There is no such command.";
+  }
+  call.command = command->name;
   if (const Result<void> allowed = check_role(*command, call); !allowed)
     return refuse(response, 403, allowed.error().text);
   if (request.content_length > rights.body_max)
@@ -124,8 +131,10 @@ std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& ca
   Result<Json> arguments = request.body.empty() ? Json::object() : parse_json(request.body);
   if (!arguments) return refuse(response, 400, arguments.error().text);
   const std::string password = command->asks_password ? take_password(*arguments) : "";
-  const Result<void> checked = check_arguments(*command, *arguments);
-  if (!checked) return refuse(response, 400, checked.error().text);
+  if (const Result<void> checked = check_arguments(*command, *arguments); !checked) {
+    settings_.refuse(response, 400, checked.error().text);
+    return kInvalidForAudit;
+  }
   if (const Result<void> allowed = restrict_arguments(*command, call, *arguments); !allowed)
     return refuse(response, 403, allowed.error().text);
   call.arguments = arguments_for_audit(*command, *arguments);
@@ -137,12 +146,14 @@ std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& ca
   const bool forwards = forwarding.applies && is_for_primary(*command) && forwarding.applies();
   if (command->response != Command::Response::record) {
     const RowsHandler forward = [&](const Json& all) { return forwarding.rows(name, all, call); };
-    return start_rows(forwards ? forward : handlers_.rows.find(name)->second, *arguments,
-                      rights.is_still_valid, response);
+    const std::string error = start_rows(forwards ? forward : handlers_.rows.find(name)->second,
+                                         *arguments, rights.is_still_valid, response);
+    return error.empty() ? error : error_for_audit(*command, *arguments, error);
   }
   const Result<Json> record = forwards ? forwarding.record(name, *arguments, call)
                                        : handlers_.records.find(name)->second(*arguments);
-  if (!record) return refuse(response, 409, record.error().text);
+  if (!record)
+    return error_for_audit(*command, *arguments, refuse(response, 409, record.error().text));
   respond_json(response, 200, *record);
   return {};
 }

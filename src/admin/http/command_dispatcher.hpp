@@ -47,15 +47,17 @@ class CommandDispatcher {
   // `call` identifies the caller.
   void respond(HttpConnection& connection, httplib::Response& response, AdminCall call,
                const CallerRights& rights);
-  // Makes `response` stream the file of this ticket, and returns true. Returns false if there is no
-  // such file. The connection must be trusted before the response is written.
-  bool start_download(std::string_view ticket, httplib::Response& response) const;
+  // Makes `response` stream the file of this ticket to the caller at `address`, reports that, and
+  // returns true. Returns false if there is no such file. The connection must be trusted before the
+  // response is written.
+  bool start_download(std::string_view ticket, const std::string& address,
+                      httplib::Response& response) const;
   // Passes the call to the audit trail, if there is one.
   void report(AdminCall call) const;
 
  private:
   // Checks the request's command, rights and arguments, runs or forwards it, and fills in `call`
-  // and `response`. Returns the error message, or "" on success.
+  // and `response`. Returns the reason for the audit trail, or "" on success.
   std::string execute(HttpConnection& connection, AdminCall& call, httplib::Response& response,
                       const CallerRights& rights);
   // Calls `handler`, and makes `response` stream its rows. Returns "" on success, or the error

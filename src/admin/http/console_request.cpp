@@ -160,7 +160,8 @@ void ConsoleRequest::serve_download(httplib::Response& response) {
   response.set_header("Cache-Control", "no-store");
   auto admitted = parts_.limits.admit(ConsoleSession());
   if (!admitted) return refuse_console(response, 503, admitted.error().text);
-  if (!parts_.calls.start_download(request_.path.substr(kDownloadPath.size()), response))
+  if (!parts_.calls.start_download(request_.path.substr(kDownloadPath.size()),
+                                   connection_.address(), response))
     return refuse_console(response, 404, "This link has been used, or has expired.");
   admission_ = std::move(*admitted);
   connection_.trust(kStalledSessionTimeout);

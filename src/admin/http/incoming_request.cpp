@@ -20,6 +20,7 @@ void parse_request_field(std::string_view name, std::string_view value, Incoming
   const auto is = [name](std::string_view wanted) { return equals_ignoring_case(name, wanted); };
   const auto has = [value](std::string_view part) { return value.find(part) != value.npos; };
   if (is("Host")) request.host = value;
+  if (is("From")) request.from = value;
   if (is("Cookie")) append_item(request.cookies, value, "; ");
   if (is("Origin")) request.origin = value;
   if (is("Sec-Fetch-Site")) request.fetch_site = value;

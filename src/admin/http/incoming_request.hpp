@@ -22,6 +22,7 @@ struct IncomingRequest {
   std::string origin;
   std::string fetch_site;  // The value of Sec-Fetch-Site.
   std::string if_none_match;
+  std::string from;  // The login name of the person who runs tandemqctl; not verified.
   bool has_console_header = false;  // X-Tandemq: 1, which no form of another site can send.
   bool accepts_html = false;
   bool accepts_gzip = false;

@@ -1,5 +1,7 @@
 #include "admin/monitoring/audit_line.hpp"
 
+#include "admin/commands/audit_rules.hpp"
+#include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
@@ -7,10 +9,13 @@
 #include "core/clock.hpp"
 #include "mqtt/reason.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace tandemq {
 namespace {
+
+constexpr std::size_t kAuditDetailsMax = 2'048;  // Bytes.
 
 void put_text(Json& fields, const char* name, const std::string& text) {
   if (!text.empty()) fields[name] = text;
@@ -40,6 +45,31 @@ bool is_refusal(std::string_view event) {
 
 }  // namespace
 
+std::vector<AuditedChange> audited_changes(Instant at, std::string_view author,
+                                           std::uint64_t version,
+                                           const std::vector<std::string>& lines) {
+  std::vector<AuditedChange> changes;
+  for (const std::string& line : lines) {
+    if (changes.empty() || !line.starts_with(' ')) {
+      changes.push_back(
+          {at, change_for_audit(excerpt(author)), version, excerpt(change_for_audit(line))});
+    } else if (std::string& details = changes.back().details; details.size() <= kAuditDetailsMax) {
+      append_item(details, trim(change_for_audit(line)), "; ");
+    }
+  }
+  for (AuditedChange& change : changes) change.details = excerpt(change.details, kAuditDetailsMax);
+  return changes;
+}
+
+Json audit_fields(const AuditedChange& change, std::string_view node_id) {
+  Json fields = audit_fields("config_changed", change.at, node_id);
+  fields["author"] = change.author;
+  if (change.version > 0) fields["version"] = change.version;
+  fields["change"] = change.change;
+  put_text(fields, "details", change.details);
+  return fields;
+}
+
 Json audit_fields(const AuditEvent& event, std::string_view node_id) {
   Json fields = audit_fields(name(event.kind), event.at, node_id);
   fields["client"] = event.client_id;
@@ -64,6 +94,7 @@ Json audit_fields(const AdminCall& call, std::string_view node_id) {
     fields["pid"] = call.peer->pid;
   }
   if (!call.console.empty()) fields["via"] = "console";
+  if (call.is_signal) fields["via"] = "SIGHUP";
   put_text(fields, "user", call.user);
   if (call.role) fields["role"] = name(*call.role);
   put_text(fields, "address", call.console);
@@ -90,6 +121,12 @@ std::string audit_json(const Json& fields) {
 std::string audit_text(const Json& fields) {
   return fmt::format("{} {} {}", fields.at("time").get<std::string>(),
                      fields.at("node").get<std::string>(), pairs_of(fields));
+}
+
+std::string audit_log_line(const Json& fields) {
+  std::string time = fields.at("time").get<std::string>();
+  std::ranges::replace(time, 'T', ' ');
+  return fmt::format("{} info audit: {}", time, pairs_of(fields));
 }
 
 std::vector<std::string> audit_journal(const Json& fields) {

@@ -1,12 +1,15 @@
 #include "admin/monitoring/audit_log.hpp"
 
+#include "admin/commands/audit_rules.hpp"
 #include "base/fmt.hpp"
 
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <utility>
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 #include <systemd/sd-journal.h>
 #include <unistd.h>
@@ -16,6 +19,14 @@ namespace {
 
 constexpr mode_t kAuditMode = 0640;
 constexpr const char* kJournalSocket = "/run/systemd/journal/socket";
+constexpr Seconds kAuditStalledAfter = 10s;
+constexpr Seconds kAuditOverflowShown = 60s;
+
+// Writes to a deleted file succeed, but nobody can read them.
+bool is_open_and_linked(const Descriptor& file) {
+  struct stat status = {};
+  return file && ::fstat(file.number(), &status) == 0 && status.st_nlink > 0;
+}
 
 }  // namespace
 
@@ -28,13 +39,14 @@ AuditLog::AuditLog(const AuditConfig& config, std::string node_id, Callbacks cal
 AuditLog::~AuditLog() {
   if (!worker_.is_started()) return;
   // The last line bypasses the limit, so that it can report the losses.
-  mailbox_.put({Mark{"audit_stopped", callbacks_.now()}, rejected_.exchange(0)});
-  ++waiting_;
+  if (active()) {
+    mailbox_.put({Mark{"audit_stopped", callbacks_.now()}, rejected_.exchange(0)});
+    ++waiting_;
+  }
   worker_.finish();
 }
 
 Result<void> AuditLog::open() {
-  if (!active()) return {};
   if (config_.destination.starts_with('/') && !open_file())
     return failure(
         "audit.destination = {} cannot be opened: {}; its directory must exist, and this user must "
@@ -46,7 +58,7 @@ Result<void> AuditLog::open() {
         "audit.destination = journal: there is no journal ({} is missing); use stderr or a file",
         kJournalSocket);
   worker_.start("audit");
-  put_entry(Mark{"audit_started", callbacks_.now()});
+  put_entry(Mark{"audit_started", callbacks_.now()}, false);
   return {};
 }
 
@@ -56,19 +68,31 @@ bool AuditLog::open_file() {
   return static_cast<bool>(file_);
 }
 
-void AuditLog::put_entry(Entry&& entry) {
-  if (!active()) return;
-  if (waiting_.fetch_add(1) >= kWaitingMax) {
+void AuditLog::put(AdminCall&& call) {
+  const bool is_mandatory = is_always_audited(call);
+  put_entry(std::move(call), is_mandatory);
+}
+
+void AuditLog::put_changes(std::string_view author, std::uint64_t version,
+                           const std::vector<std::string>& lines) {
+  for (AuditedChange& change : audited_changes(callbacks_.now(), author, version, lines))
+    put_entry(std::move(change), true);
+}
+
+void AuditLog::put_entry(Entry&& entry, bool is_mandatory) {
+  if (!is_mandatory && !active()) return;
+  if (waiting_.fetch_add(1) >= kWaitingMax - (is_mandatory ? 0 : kReservedLines)) {
+    rejected_at_ = callbacks_.now();
     --waiting_;
     ++rejected_;
     ++lost_;
     return;
   }
-  mailbox_.put({std::move(entry), rejected_.exchange(0)});
+  mailbox_.put({std::move(entry), rejected_.exchange(0), is_mandatory});
 }
 
 void AuditLog::reopen() {
-  if (!active() || !config_.destination.starts_with('/')) return;
+  if (!config_.destination.starts_with('/')) return;
   worker_.post([this] {
     drain();
     file_.reset();
@@ -81,29 +105,51 @@ AuditLog::Counts AuditLog::counts() const {
   return {lines_, lost_};
 }
 
+std::string AuditLog::problem() const {
+  const Instant now = callbacks_.now();
+  if (const Instant since = writing_since_; !since.is_never() && now - since >= kAuditStalledAfter)
+    return "its destination does not respond";
+  if (const Instant at = rejected_at_; !at.is_never() && now - at < kAuditOverflowShown)
+    return "its destination is too slow";
+  const std::lock_guard lock(mutex_);
+  return failure_;
+}
+
 void AuditLog::drain() {
   mailbox_.drain(drained_);
   if (drained_.empty()) return;
-  for (Waiting& waiting : drained_) add_line(waiting);
-  const auto count = static_cast<std::uint32_t>(drained_.size());
-  drained_.clear();
+  writing_since_ = callbacks_.now();
+  const std::uint64_t expected = lines_ + drained_.size();
+  for (const Waiting& waiting : drained_) add_line(waiting);
   write_batch();
-  waiting_ -= count;
+  if (lines_ < expected && active())
+    for (const Waiting& waiting : drained_)
+      if (waiting.is_mandatory)
+        std::fputs((audit_log_line(fields_of(waiting.entry)) + "\n").c_str(), stderr);
+  writing_since_ = Instant::never();
+  waiting_ -= static_cast<std::uint32_t>(drained_.size());
+  drained_.clear();
 }
 
-void AuditLog::add_line(Waiting& waiting) {
-  Json fields;
-  if (const auto* event = std::get_if<AuditEvent>(&waiting.entry))
-    fields = audit_fields(*event, node_id_);
-  if (const auto* call = std::get_if<AdminCall>(&waiting.entry))
-    fields = audit_fields(*call, node_id_);
-  if (const auto* mark = std::get_if<Mark>(&waiting.entry))
-    fields = audit_fields(mark->event, mark->at, node_id_);
+Json AuditLog::fields_of(const Entry& entry) const {
+  if (const auto* event = std::get_if<AuditEvent>(&entry)) return audit_fields(*event, node_id_);
+  if (const auto* call = std::get_if<AdminCall>(&entry)) return audit_fields(*call, node_id_);
+  if (const auto* mark = std::get_if<Mark>(&entry))
+    return audit_fields(mark->event, mark->at, node_id_);
+  return audit_fields(std::get<AuditedChange>(entry), node_id_);
+}
+
+void AuditLog::add_line(const Waiting& waiting) {
+  Json fields = fields_of(waiting.entry);
   const std::uint64_t lost = waiting.lost_before + std::exchange(unwritten_, 0);
   if (lost > 0) fields["lost"] = lost;
   if (config_.destination == "journal") return write_journal(fields);
   if (std::exchange(torn_, false)) batch_ += "\n";
-  batch_ += config_.format == "json" ? audit_json(fields) : audit_text(fields);
+  if (active()) {
+    batch_ += config_.format == "json" ? audit_json(fields) : audit_text(fields);
+  } else {
+    batch_ += audit_log_line(fields);
+  }
   batch_ += "\n";
   batch_lines_.push_back({batch_.size(), lost});
 }
@@ -111,9 +157,10 @@ void AuditLog::add_line(Waiting& waiting) {
 void AuditLog::write_batch() {
   if (batch_lines_.empty()) return;
   std::size_t written = 0;
-  if (!file_ && config_.destination != "stderr") open_file();
-  const int target = config_.destination == "stderr" ? STDERR_FILENO : file_.number();
-  while (written < batch_.size()) {
+  const bool is_file = config_.destination.starts_with('/');
+  const bool is_open = !is_file || is_open_and_linked(file_) || open_file();
+  const int target = is_file ? file_.number() : STDERR_FILENO;
+  while (is_open && written < batch_.size()) {
     const ssize_t count = ::write(target, batch_.data() + written, batch_.size() - written);
     if (count < 0 && errno == EINTR) continue;
     if (count <= 0) break;
@@ -134,7 +181,7 @@ void AuditLog::write_batch() {
   lines_ += batch_lines_.size() - lost;
   batch_lines_.clear();
   batch_.clear();
-  if (lost == 0) return void(failing_ = false);
+  if (lost == 0) return void(exchange_failure({}));
   torn_ = written > whole;
   unwritten_ += unreported;
   lose(lost, "it cannot be written: " + reason);
@@ -149,18 +196,23 @@ void AuditLog::write_journal(const Json& fields) {
   const int error = sd_journal_sendv(parts.data(), static_cast<int>(parts.size()));
   if (error == 0) {
     ++lines_;
-    failing_ = false;
+    exchange_failure({});
     return;
   }
   unwritten_ += fields.value("lost", std::uint64_t{0});
   lose(1, "the journal rejects it: " + std::string(std::strerror(-error)));
 }
 
+std::string AuditLog::exchange_failure(std::string reason) {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(failure_, std::move(reason));
+}
+
 // Counts lost lines, and warns once per outage.
 void AuditLog::lose(std::uint64_t count, const std::string& reason) {
   unwritten_ += count;
   lost_ += count;
-  if (std::exchange(failing_, true)) return;
+  if (!exchange_failure(reason).empty()) return;
   callbacks_.warn(fmt::format("audit.destination = {}: {}; lines are lost, and counted",
                               config_.destination, reason));
 }

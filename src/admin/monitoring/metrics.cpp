@@ -443,11 +443,9 @@ std::string metrics_text(const NodeStats& node, const CommitTimings& timings) {
                  timings.group_records, 1);
   page.histogram("core_long_step_seconds", "CPU time of long steps of the core thread.",
                  timings.long_step_ns, kNs);
-  if (node.audit_lines) {
-    page.counter("audit_lines_total", "Lines that were written to the audit trail.",
-                 *node.audit_lines);
-    page.counter("audit_lost_total", "Lines of the audit trail that were lost.", node.audit_lost);
-  }
+  page.counter("audit_lines_total", "Lines that were written to the audit trail.",
+               node.audit_lines);
+  page.counter("audit_lost_total", "Lines of the audit trail that were lost.", node.audit_lost);
   if (!node.core || !node.core->broker) return page.text();
   add_state(page, *node.core->broker);
   add_messages(page, *node.core->broker);

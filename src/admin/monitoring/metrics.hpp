@@ -86,8 +86,8 @@ struct NodeStats {
   std::uint64_t resident_bytes = 0;
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t disk_low_bytes = 0;
-  std::optional<CoreStats> core{};             // Unset if the core thread does not respond.
-  std::optional<std::uint64_t> audit_lines{};  // Unset without an audit trail.
+  std::optional<CoreStats> core{};  // Unset if the core thread does not respond.
+  std::uint64_t audit_lines = 0;
   std::uint64_t audit_lost = 0;
   std::vector<BridgeReport> bridges{};
 };

@@ -87,6 +87,9 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::archive_stalled, "archive_stalled", 1, 10s, 10s, "Its log cannot be archived: {detail}.",
      "Repair store.archive_dir; the node then continues by itself. Until then the log grows, and a "
      "restore cannot reach the present."},
+    {Kind::audit_failed, "audit_failed", 1, 10s, 10s, "Its audit trail is incomplete: {detail}.",
+     "Repair audit.destination, or the normal log if there is none. The node tries again with each "
+     "line."},
     {Kind::no_backup, "no_backup", 1, 10s, 10s, "Its nightly backup {detail}.",
      "Read 'journalctl -u tandemq-backup' on that node, fix the cause, and run 'systemctl start "
      "tandemq-backup'."},

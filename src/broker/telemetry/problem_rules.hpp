@@ -36,6 +36,7 @@ enum class ProblemKind : std::uint8_t {
   possible_loss,          // The primary, after a crash of all machines that had unsynced records.
   unclean_start,          // A node whose previous process did not stop in order.
   archive_stalled,        // A node.
+  audit_failed,           // A node.
   no_backup,              // A node whose scheduled backup has failed or is overdue.
   two_primary_sites,      // A node that is primary at another site.
   slow_commit,            // A node.

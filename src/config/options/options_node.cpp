@@ -169,7 +169,8 @@ constexpr ConfigOption kNodeOptions[] = {
      kAfterRestart,
      "Where the audit trail goes: none, stderr, journal, or the absolute path of a file. The trail "
      "records each client that connects, disconnects, is refused or is denied access, and each "
-     "tandemqctl command. SIGHUP reopens the file. docs/reference/audit.md describes the fields."},
+     "tandemqctl command. With none, changes and console logins are still audited, in the normal "
+     "log. SIGHUP reopens the file. docs/reference/audit.md describes the fields."},
     {"audit.format", [](Config& c) -> ConfigField { return &c.audit.format; }, words(kFormats),
      kAfterRestart,
      "The format of the audit trail. The journal gets structured fields in either case."},

@@ -138,7 +138,7 @@ TEST_CASE("every call is told with its process, what it wanted and what came of 
   CHECK(calls[1].command == "clients kick");
   CHECK(calls[1].error == "No.");
   CHECK(calls[2].error.empty());
-  CHECK(calls[3].command == "/v1/clients/dance");
+  CHECK(calls[3].command == "(unknown)");
   CHECK_FALSE(calls[3].error.empty());
 }
 

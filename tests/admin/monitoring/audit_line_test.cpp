@@ -1,5 +1,7 @@
 #include "admin/monitoring/audit_line.hpp"
 
+#include "admin/commands/audit_rules.hpp"
+
 #include <algorithm>
 #include <string>
 #include <vector>

@@ -128,6 +128,8 @@ TEST_CASE("a reader that is too slow costs lines and not the time of those who p
     REQUIRE(log->open());
     for (std::uint64_t i = 0; i < count; ++i) log->put(coming(static_cast<int>(i)));
     CHECK(log->counts().lost >= 1);
+    CHECK(log->problem() == "its destination is too slow");
+    log->put_changes("anna", 2, {"acl: unset"});
     REQUIRE(::fcntl(reader, F_SETFL, 0) == 0);
     std::thread end([&log] { log.reset(); });
     std::vector<char> buffer(65'536);
@@ -146,7 +148,8 @@ TEST_CASE("a reader that is too slow costs lines and not the time of those who p
       lost += std::stoull(line.substr(at + 6));
   }
   CHECK(lost >= 1);
-  CHECK(lines + lost == count + 2);  // With the first and the last one.
+  CHECK(lines + lost == count + 3);  // With the first line, the change and the last line.
+  CHECK(text.find("acl: unset") != std::string::npos);
 }
 
 TEST_CASE("the file is opened anew when it was moved away") {
@@ -177,7 +180,7 @@ TEST_CASE("a file that cannot be opened stops the start with its key and name") 
                                    "must exist, and this user must be able to write the file");
 }
 
-TEST_CASE("with none nothing is kept") {
+TEST_CASE("with none no event of a client is kept") {
   Warnings warnings;
   const auto log = audit_to("none", warnings);
   REQUIRE(log->open());

@@ -212,14 +212,14 @@ def test_a_command_whose_body_arrives_after_the_end_of_the_session_is_refused(co
         assert line.recv(100).startswith(b"HTTP/1.1 401")
 
 
-def test_the_audit_trail_keeps_only_the_beginning_of_a_long_path(consoles, tmp_path):
+def test_the_audit_trail_keeps_nothing_of_an_unknown_path(consoles, tmp_path):
     pair, browser_at = consoles
     browser = browser_at(pair.primary)
     browser.log_in(code_of(pair.primary, "--read-only"))
     assert browser.call("q" * 8_000)[0] == 404
     audit = tmp_path / f"{pair.primary.name}.audit"
-    pair.until(lambda: "q" * 100 in audit.read_text(), "the command in the audit trail")
-    assert "q" * 513 not in audit.read_text()
+    pair.until(lambda: "(unknown)" in audit.read_text(), "the command in the audit trail")
+    assert "qqq" not in audit.read_text()
 
 
 def test_both_nodes_show_what_the_doctor_has_found_on_both(consoles):

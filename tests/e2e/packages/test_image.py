@@ -110,6 +110,7 @@ def test_a_broker_serves_as_any_user_on_a_read_only_root(images, network, tmp_pa
     assert not re.search("systemctl|chmod|AmbientCapabilities", broker.ctl("doctor"))
     assert broker.stop() == 0
     assert broker.text().endswith(" stopped\n")
+    assert re.search("audit: admin_command .*passwd set.*line5", broker.text())
     assert [line for line in broker.text().splitlines() if " info " not in line] == []
 
     broker = Container(image, network, "a", tmp_path / "mq", USERS)

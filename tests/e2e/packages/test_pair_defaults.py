@@ -9,6 +9,7 @@ from support.netns import VIP, address
 from support.pairing import DATA, ONE_PAIR_AT_A_TIME, SETTINGS, creating
 from support.paths import SUPPORT
 from support.plant import IPV6_PREFIX
+from support.wait import wait_until
 
 pytestmark = ONE_PAIR_AT_A_TIME
 
@@ -29,6 +30,9 @@ def test_only_a_disk_that_stays_slow_gets_written(machines, tmp_path, slow_syncs
         assert node.status()["replication"]["mode"] == mode
         assert ("The disk of b is slow" in output) == (mode == "written")
         assert "trial" not in node.run("ls", DATA)
+    b.run("env", "SUDO_USER=anna", "tandemqctl", "publish", "hall/1", "on")
+    wait_until(lambda: all("user=anna command=publish" in node.run("journalctl", "--unit=tandemq")
+                           for node in (a, b)), "the audit lines", a.text)
 
 
 def test_blocked_heartbeats_are_reported_and_do_no_harm(plant):

@@ -47,6 +47,8 @@ def test_a_download_needs_the_password_works_once_and_restores(daemon, tmp_path)
                    for line in (tmp_path / "audit").read_text().splitlines())
 
     wait_until(is_audited, "the audit line")
+    wait_until(lambda: offer["file"] in (tmp_path / "audit").read_text(), "the download's line")
+    assert offer["url"].rpartition("/")[2] not in (tmp_path / "audit").read_text()
     assert PASSWORD not in (tmp_path / "audit").read_text()
 
 
