@@ -7,6 +7,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/wire.hpp"
+#include "base/wrap.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -14,8 +15,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kAccountPasswordMin = 8;  // Bytes.
-constexpr std::size_t kAccountPasswordMax = 256;
+constexpr std::size_t kAccountPasswordMin = 12;     // Characters.
+constexpr std::size_t kAccountPasswordMax = 256;    // Bytes.
 constexpr std::string_view kHashOwner = "account";  // A password file needs a name for each hash.
 
 Result<void> check_account_name(std::string_view text) {
@@ -143,9 +144,9 @@ std::vector<std::string> describe_changes(const Accounts& before, const Accounts
 }
 
 Result<std::string> hash_account_password(std::string_view password, std::string_view salt) {
-  if (password.size() < kAccountPasswordMin || password.size() > kAccountPasswordMax)
-    return failure("A password must have {} to {} characters.", kAccountPasswordMin,
-                   kAccountPasswordMax);
+  if (width_of(password) < kAccountPasswordMin || password.size() > kAccountPasswordMax)
+    return failure("A password must have at least {} characters, and at most {} bytes.",
+                   kAccountPasswordMin, kAccountPasswordMax);
   return make_argon2id_entry(kHashOwner, password, salt).map([](const std::string& line) {
     return line.substr(kHashOwner.size() + 1);
   });

@@ -1,5 +1,6 @@
 #include "access/accounts.hpp"
 
+#include "access/password_file.hpp"
 #include "base/text.hpp"
 
 #include <string>
@@ -45,12 +46,17 @@ TEST_CASE("changes are described without hashes") {
         "warning: no admin is left");
 }
 
+TEST_CASE("a stored password stays valid although it is below the minimum length") {
+  const std::string line = make_argon2id_entry("a", "12345678", std::string(16, 's')).value();
+  CHECK(verify_account_password(line.substr(2), "12345678").value());
+}
+
 TEST_CASE("only the right password matches, and none matches an unknown user") {
   const std::string salt(16, 's');
-  CHECK_FALSE(hash_account_password("1234567", salt));
-  const std::string hash = hash_account_password("12345678", salt).value();
+  CHECK_FALSE(hash_account_password("abcd1234567", salt));
+  const std::string hash = hash_account_password("abcd12345678", salt).value();
   CHECK(hash.starts_with("$argon2id$"));
-  CHECK(verify_account_password(hash, "12345678").value());
-  CHECK_FALSE(verify_account_password(hash, "12345679").value());
-  CHECK_FALSE(verify_account_password("", "12345678").value());
+  CHECK(verify_account_password(hash, "abcd12345678").value());
+  CHECK_FALSE(verify_account_password(hash, "abcd12345679").value());
+  CHECK_FALSE(verify_account_password("", "abcd12345678").value());
 }

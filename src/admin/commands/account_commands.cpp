@@ -9,7 +9,7 @@ constexpr std::string_view kAccountRoles[] = {"viewer", "operator", "admin"};
 constexpr CommandArgument kAccountName = word("name", "The name of the account.");
 constexpr CommandArgument kApiTokenName = word("name", "The name of the token.");
 constexpr CommandArgument kAccountPassword =
-    api_only(secret(text("new_password", "The account's password, with at least 8 characters.")));
+    api_only(secret(text("new_password", "The account's password, with at least 12 characters.")));
 
 constexpr Command kAccountCommands[] = {
     {.name = "admin list",

@@ -67,7 +67,7 @@ ConsoleSession:
   expires_at?: time When the session ends. An API token may have no expiry.
 PasswordChange:
   old: text The account's current password.
-  new: text The new password, with at least 8 characters.
+  new: text The new password, with at least 12 characters.
 
 AccountsChange:
   ...Change

@@ -4,7 +4,7 @@ import {
   showSecret, useCommand,
 } from '../kit.js';
 
-const PASSWORD_MIN = 8;
+const PASSWORD_MIN = 12;
 const ROLES = [
   ['viewer', 'Viewer: may look, but sees no payloads'],
   ['operator', 'Operator: may also publish, disconnect and switch over'],

@@ -158,3 +158,17 @@ def test_the_cookie_is_protected_and_each_broker_has_its_own(daemon, tmp_path):
     assert anna.call("logout")[0] == 200
     one.restart()
     assert stolen.call("status")[0] == 401
+
+
+def test_every_route_refuses_a_password_of_fewer_than_12_characters(daemon):
+    one = daemon(ANY_PORT)
+    add_account(one, "anna")
+    anna = logged_in(one, "anna")
+    for short in ("x" * 11, "ü" * 11):
+        refusals = [anna.call("password", old=PASSWORD, new=short)]
+        for verb, name in (("add", "ben"), ("set", "anna")):
+            refusals += [
+                anna.call(f"admin {verb}", name=name, new_password=short, password=PASSWORD),
+                ctl_of(one).refused("admin", verb, name, input=short.encode())]
+        assert all("at least 12 characters" in str(refusal) for refusal in refusals), refusals
+    assert anna.call("password", old=PASSWORD, new="ü" * 12)[0] == 200
