@@ -22,20 +22,18 @@ void ConsoleLogins::forget_expired(Numbers& numbers, Instant wall) {
   numbers.erase(numbers.begin(), numbers.lower_bound(pass_number(wall, 0)));
 }
 
-ConsoleLogins::Refusal ConsoleLogins::refuse_unknown(std::string_view address,
-                                                     const LoginThrottle::Rules& rules,
+ConsoleLogins::Refusal ConsoleLogins::refuse_unknown(std::string_view address, const Rules& rules,
                                                      Instant wall) {
-  const auto guess = throttle_.admit({network_of(address), "", false}, rules, wall);
+  const auto guess = throttle_.admit({network_of(address), "", false}, rules.throttle, wall);
   if (!guess) return Refusal::throttled;
-  throttle_.record_failure(*guess, rules, wall);
+  throttle_.record_failure(*guess, rules.throttle, wall);
   return Refusal::unknown;
 }
 
 ConsoleLogins::Outcome<ConsolePass> ConsoleLogins::read(std::string_view text,
                                                         ConsolePass::Kind kind,
                                                         std::string_view address,
-                                                        const LoginThrottle::Rules& rules,
-                                                        Instant wall) {
+                                                        const Rules& rules, Instant wall) {
   for (const std::string& key : keys_) {
     auto pass = read_console_pass(text, key);
     if (!pass || pass->kind != kind) continue;
@@ -49,32 +47,62 @@ ConsoleLogins::Outcome<ConsolePass> ConsoleLogins::read(std::string_view text,
 }
 
 // The number of `pass` supplies the random part of the session's number.
-ConsoleLogins::Session ConsoleLogins::start_session(ConsolePass pass, Instant wall) const {
-  const Instant ends_at = wall + std::exchange(pass.session_length, 0ms);
+ConsoleLogins::Session ConsoleLogins::start_session(ConsolePass pass, const Rules& rules,
+                                                    Instant wall) const {
+  const Instant ends_at = wall + pass.session_length;
   pass.kind = ConsolePass::Kind::token;
   pass.made_at_ms = wall.ms;
   pass.ends_at_ms = ends_at.ms;
   pass.number = pass_number(ends_at, pass.number);
+  return sign_session(std::move(pass), rules, wall);
+}
+
+// A session that was asked to last for days is for a wall display, which nobody touches.
+ConsoleLogins::Session ConsoleLogins::sign_session(ConsolePass pass, const Rules& rules,
+                                                   Instant wall) const {
+  const Instant made_at{pass.made_at_ms};
+  const bool may_idle =
+      rules.idle_timeout == 0s || Instant{pass.ends_at_ms} - made_at > kSessionLength;
+  pass.session_length = may_idle ? 0ms : std::max(wall, made_at) - made_at + rules.idle_timeout;
   std::string token = sign(pass, keys_.front());
   return Session{std::move(token), std::move(pass)};
 }
 
-ConsoleLogins::Outcome<ConsoleLogins::Session> ConsoleLogins::log_in(
-    std::string_view code, std::string_view address, const LoginThrottle::Rules& rules,
-    Instant wall, Instant informed_since) {
+ConsoleLogins::Session ConsoleLogins::renew(const ConsolePass& pass, const Rules& rules,
+                                            Instant wall) {
+  Session session = sign_session(pass, rules, wall);
+  renewals_[pass.number] = session.pass.session_length;
+  if (renewals_.size() > kRenewalsMax) renewals_.erase(renewals_.begin());  // The first to expire.
+  return session;
+}
+
+bool ConsoleLogins::is_idle(const ConsolePass& pass, Instant wall) const {
+  const auto has_passed = [&](Milliseconds length) {
+    return length != 0ms && Instant{pass.made_at_ms} + length <= wall;
+  };
+  const auto renewal = renewals_.find(pass.number);
+  return has_passed(pass.session_length) &&
+         (renewal == renewals_.end() || has_passed(renewal->second));
+}
+
+ConsoleLogins::Outcome<ConsoleLogins::Session> ConsoleLogins::log_in(std::string_view code,
+                                                                     std::string_view address,
+                                                                     const Rules& rules,
+                                                                     Instant wall,
+                                                                     Instant informed_since) {
   auto pass = read(code, ConsolePass::Kind::code, address, rules, wall);
   if (!pass) return tl::unexpected(pass.error());
   if (issued_.erase(pass->number) == 0 && pass->made_at_ms < informed_since.ms)
     return tl::unexpected(Refusal::maybe_used);
   use(pass->number, wall);
-  return start_session(std::move(*pass), wall);
+  return start_session(std::move(*pass), rules, wall);
 }
 
 ConsoleLogins::Outcome<ConsoleLogins::PasswordCheck> ConsoleLogins::begin_password(
-    const Accounts& accounts, std::string_view user, std::string_view address,
-    const LoginThrottle::Rules& rules, Instant wall) {
+    const Accounts& accounts, std::string_view user, std::string_view address, const Rules& rules,
+    Instant wall) {
   const std::string key(user.substr(0, kConsoleUserSizeMax + 1));  // No account has a longer name.
-  auto attempt = throttle_.admit({network_of(address), "user " + key, false}, rules, wall);
+  auto attempt = throttle_.admit({network_of(address), "user " + key, false}, rules.throttle, wall);
   if (!attempt) return tl::unexpected(Refusal::throttled);
   const auto found = accounts.people.find(key);
   return PasswordCheck{key, found == accounts.people.end() ? Account() : found->second,
@@ -84,26 +112,25 @@ ConsoleLogins::Outcome<ConsoleLogins::PasswordCheck> ConsoleLogins::begin_passwo
 // If the account has changed meanwhile, the session has its old stamp, and find() refuses it.
 ConsoleLogins::Outcome<ConsoleLogins::Session> ConsoleLogins::end_password(
     const PasswordCheck& check, std::optional<bool> matches, std::uint64_t random,
-    const LoginThrottle::Rules& rules, Instant wall) {
+    const Rules& rules, Instant wall) {
   if (!matches.has_value()) {
     throttle_.withdraw(check.attempt);
     return tl::unexpected(Refusal::busy);
   }
   if (!*matches) {
-    throttle_.record_failure(check.attempt, rules, wall);
+    throttle_.record_failure(check.attempt, rules.throttle, wall);
     return tl::unexpected(Refusal::password);
   }
   throttle_.record_success(check.attempt);
   return start_session(
       {{}, check.account.role, 0, 0, kSessionLength, random, check.user, check.account.stamp()},
-      wall);
+      rules, wall);
 }
 
 ConsoleLogins::Outcome<ConsolePass> ConsoleLogins::find(std::string_view token,
                                                         const Accounts* accounts,
                                                         std::string_view address,
-                                                        const LoginThrottle::Rules& rules,
-                                                        Instant wall) {
+                                                        const Rules& rules, Instant wall) {
   if (token.starts_with(kApiTokenPrefix)) {
     if (accounts == nullptr) return tl::unexpected(Refusal::no_accounts);
     const std::string hash = hash_api_token(token);
@@ -122,6 +149,7 @@ ConsoleLogins::Outcome<ConsolePass> ConsoleLogins::find(std::string_view token,
     return tl::unexpected(refuse_unknown(address, rules, wall));
   }
   auto pass = read(token, ConsolePass::Kind::token, address, rules, wall);
+  if (pass && is_idle(*pass, wall)) return tl::unexpected(Refusal::expired);
   if (!pass || pass->account == 0) return pass;
   if (accounts == nullptr) return tl::unexpected(Refusal::no_accounts);
   const auto found = accounts->people.find(pass->user);

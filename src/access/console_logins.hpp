@@ -14,6 +14,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -29,14 +30,20 @@ class ConsoleLogins {
  public:
   static constexpr Milliseconds kCodeLifetime = 5min;
   static constexpr Milliseconds kSessionLength = 12h;
-  static constexpr std::size_t kLogoutsMax = 10'000;  // Sessions that have not expired yet.
+  static constexpr std::size_t kLogoutsMax = 10'000;   // Sessions that have not expired yet.
+  static constexpr std::size_t kRenewalsMax = 10'000;  // Sessions whose renewal is remembered.
+
+  struct Rules {
+    LoginThrottle::Rules throttle;
+    Seconds idle_timeout{};  // 0: a session needs no renewal.
+  };
 
   enum class Refusal : std::uint8_t {
     unknown,      // Not issued by a node of this pair, or a revoked API token.
     used,         // A code is valid only once.
     maybe_used,   // The code may have been used before a restart, or on a peer that is not
                   // connected.
-    expired,      // Expired or ended, or its account has changed.
+    expired,      // Expired, idle or ended, or its account has changed.
     password,     // The user is unknown, or the password is wrong.
     throttled,    // Too many wrong guesses came from this address.
     busy,         // The password could not be checked.
@@ -64,9 +71,8 @@ class ConsoleLogins {
   // Exchanges a code for a session token. `address` is the client's (see network_of()).
   // `informed_since` is the wall time since which this object has learned of every code that the
   // peer has used, or never() without a connected peer.
-  Outcome<Session> log_in(std::string_view code, std::string_view address,
-                          const LoginThrottle::Rules&, Instant wall,
-                          Instant informed_since = Instant::never());
+  Outcome<Session> log_in(std::string_view code, std::string_view address, const Rules&,
+                          Instant wall, Instant informed_since = Instant::never());
 
   // A password login between begin_password() and end_password().
   struct PasswordCheck {
@@ -76,16 +82,19 @@ class ConsoleLogins {
   };
   // Admits a guess, unless the address is throttled. Call verify_account_password() next.
   Outcome<PasswordCheck> begin_password(const Accounts& accounts, std::string_view user,
-                                        std::string_view address, const LoginThrottle::Rules&,
-                                        Instant wall);
+                                        std::string_view address, const Rules&, Instant wall);
   // Records the result of the check, or that there is none, and starts a session if it `matches`.
   Outcome<Session> end_password(const PasswordCheck& check, std::optional<bool> matches,
-                                std::uint64_t random, const LoginThrottle::Rules&, Instant wall);
+                                std::uint64_t random, const Rules&, Instant wall);
 
   // Verifies a session token or an API token, and returns its pass. `accounts` is null if they are
   // not known; then only the sessions of codes are valid.
   Outcome<ConsolePass> find(std::string_view token, const Accounts* accounts,
-                            std::string_view address, const LoginThrottle::Rules&, Instant wall);
+                            std::string_view address, const Rules&, Instant wall);
+  // Restarts the idle timeout of a session that find() has just accepted. The new token carries the
+  // deadline to the peer and across restarts. This node also applies it to the session's earlier
+  // tokens, which open streams still hold.
+  Session renew(const ConsolePass& pass, const Rules&, Instant wall);
   // Ends the session whose pass has this number. Returns false if kLogoutsMax are remembered.
   [[nodiscard]] bool log_out(std::uint64_t number, Instant wall);
 
@@ -104,15 +113,18 @@ class ConsoleLogins {
 
   static void forget_expired(Numbers& numbers, Instant wall);
   // Counts a wrong guess, and returns the refusal for it.
-  Refusal refuse_unknown(std::string_view address, const LoginThrottle::Rules& rules, Instant wall);
+  Refusal refuse_unknown(std::string_view address, const Rules& rules, Instant wall);
   Outcome<ConsolePass> read(std::string_view text, ConsolePass::Kind kind, std::string_view address,
-                            const LoginThrottle::Rules& rules, Instant wall);
-  [[nodiscard]] Session start_session(ConsolePass pass, Instant wall) const;
+                            const Rules& rules, Instant wall);
+  [[nodiscard]] Session start_session(ConsolePass pass, const Rules& rules, Instant wall) const;
+  [[nodiscard]] Session sign_session(ConsolePass pass, const Rules& rules, Instant wall) const;
+  [[nodiscard]] bool is_idle(const ConsolePass& pass, Instant wall) const;
 
   const std::vector<std::string> keys_;
   std::int64_t ended_ms_ = 0;
   Numbers used_;
-  Numbers issued_;  // The unused codes from make_code().
+  Numbers issued_;                                  // The unused codes from make_code().
+  std::map<std::uint64_t, Milliseconds> renewals_;  // The latest session_length, by pass number.
   LoginThrottle throttle_;
 };
 

@@ -22,10 +22,12 @@ struct ConsolePass {
   ConsoleRole role{};
   std::int64_t made_at_ms = 0;  // Wall time, like ends_at_ms.
   std::int64_t ends_at_ms = 0;
-  Milliseconds session_length{};  // The length of the session that a code starts.
-  std::uint64_t number = 0;       // See pass_number().
-  std::string user;               // The account, or the system user that ran `tandemqctl console`.
-  std::uint64_t account = 0;      // Account::stamp() at the login, or 0 without an account.
+  // In a code, the length of the session that it starts. In a token, the time from made_at_ms to
+  // the idle timeout, or 0 if there is none.
+  Milliseconds session_length{};
+  std::uint64_t number = 0;   // See pass_number().
+  std::string user;           // The account, or the system user that ran `tandemqctl console`.
+  std::uint64_t account = 0;  // Account::stamp() at the login, or 0 without an account.
   bool operator==(const ConsolePass&) const = default;
 };
 

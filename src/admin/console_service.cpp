@@ -148,8 +148,9 @@ const Accounts* ConsoleService::accounts() {
   return accounts_ ? &*accounts_ : nullptr;
 }
 
-LoginThrottle::Rules ConsoleService::throttle_rules() const {
-  return {config_.auth.max_failures, config_.auth.max_failure_delay};
+ConsoleLogins::Rules ConsoleService::login_rules() const {
+  return {{config_.auth.max_failures, config_.auth.max_failure_delay},
+          config_.auth.console_idle_timeout};
 }
 
 // Counts back from now, because the wall clock may have been set since the start.
@@ -163,8 +164,7 @@ ConsoleCallbacks ConsoleService::callbacks() {
   ConsoleCallbacks callbacks;
   callbacks.log_in = [this](const std::string& code, const std::string& address) {
     return ask_console(io_, [this, code, address]() -> ConsoleCallbacks::SessionResult {
-      auto session =
-          logins_->log_in(code, address, throttle_rules(), clock_.wall(), informed_since());
+      auto session = logins_->log_in(code, address, login_rules(), clock_.wall(), informed_since());
       if (!session) return tl::unexpected(refusal_of(session.error()));
       changed_();
       return session_of(session->pass, std::move(session->token));
@@ -172,9 +172,16 @@ ConsoleCallbacks ConsoleService::callbacks() {
   };
   callbacks.find = [this](const std::string& token, const std::string& address) {
     return ask_console(io_, [this, token, address]() -> ConsoleCallbacks::SessionResult {
-      const auto pass = logins_->find(token, accounts(), address, throttle_rules(), clock_.wall());
+      const auto pass = logins_->find(token, accounts(), address, login_rules(), clock_.wall());
       if (!pass) return tl::unexpected(refusal_of(pass.error()));
       return session_of(*pass, token);
+    });
+  };
+  callbacks.renew = [this](const std::string& token, const std::string& address) {
+    return ask_console(io_, [this, token, address]() -> ConsoleCallbacks::SessionResult {
+      const auto pass = logins_->find(token, accounts(), address, login_rules(), clock_.wall());
+      if (!pass) return tl::unexpected(refusal_of(pass.error()));
+      return session_of(*pass, logins_->renew(*pass, login_rules(), clock_.wall()).token);
     });
   };
   callbacks.check_password = std::bind_front(&ConsoleService::check_password, this);
@@ -192,8 +199,7 @@ ConsoleCallbacks::SessionResult ConsoleService::check_password(const std::string
         const Accounts* const known = accounts();
         if (known == nullptr)
           return tl::unexpected(refusal_of(ConsoleLogins::Refusal::no_accounts));
-        auto check =
-            logins_->begin_password(*known, user, address, throttle_rules(), clock_.wall());
+        auto check = logins_->begin_password(*known, user, address, login_rules(), clock_.wall());
         if (!check) return tl::unexpected(refusal_of(check.error()));
         return Begun(std::move(*check), entries_.version());
       });
@@ -201,8 +207,8 @@ ConsoleCallbacks::SessionResult ConsoleService::check_password(const std::string
   const ConsoleLogins::PasswordCheck check = begun->first;
   const std::optional<bool> matches = passwords_.verify(check.account.hash, password);
   auto result = ask_console(io_, [this, check, matches]() -> ConsoleCallbacks::SessionResult {
-    auto session = logins_->end_password(check, matches, entropy_.take_number(), throttle_rules(),
-                                         clock_.wall());
+    auto session =
+        logins_->end_password(check, matches, entropy_.take_number(), login_rules(), clock_.wall());
     if (!session) return tl::unexpected(refusal_of(session.error()));
     return session_of(session->pass, std::move(session->token));
   });

@@ -77,7 +77,7 @@ class ConsoleService {
   // never() if the peer is disconnected or its last update is too old.
   [[nodiscard]] Instant informed_since() const;
   [[nodiscard]] std::string origin() const;
-  [[nodiscard]] LoginThrottle::Rules throttle_rules() const;
+  [[nodiscard]] ConsoleLogins::Rules login_rules() const;
 
   asio::io_context& io_;
   const Clock& clock_;

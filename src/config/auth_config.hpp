@@ -23,8 +23,9 @@ struct AuthConfig {
   std::string jwt_roles_claim;     // Empty if tokens grant no roles.
   std::uint32_t max_failures = 5;  // Wrong passwords per address before delays; 0: no delays.
   Seconds max_failure_delay = 60s;
-  std::string http_url;  // Empty if no authentication service is used.
-  std::string http_ca;   // The path of a PEM file; empty for the system's CAs.
+  Seconds console_idle_timeout = 30min;  // 0: no timeout.
+  std::string http_url;                  // Empty if no authentication service is used.
+  std::string http_ca;                   // The path of a PEM file; empty for the system's CAs.
   Milliseconds http_timeout = 2s;
 };
 

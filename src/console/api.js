@@ -3,6 +3,7 @@
 import { batch, signal } from '@preact/signals';
 
 const ROLES = ['viewer', 'operator', 'admin'];
+const RENEWAL_MS = 5000;
 
 export const session = signal(null);
 export const loginMessage = signal('');  // The reason why there is no session.
@@ -73,6 +74,15 @@ export async function resume() {
   } catch (error) {
     if (error.status !== 401) loginMessage.value = error.message;
   }
+}
+
+let renewedAt = -Infinity;
+
+// Restarts the session's idle timeout. After a failure, a later input tries again.
+export function noteActivity() {
+  if (!session.peek() || performance.now() - renewedAt < RENEWAL_MS) return;
+  renewedAt = performance.now();
+  send('renew', {}).catch(() => {});
 }
 
 export async function logOut() {

@@ -4,7 +4,7 @@ import './kit/kit.css';
 import './shell/shell.css';
 import { html } from 'htm/preact';
 import { render } from 'preact';
-import { logIn, loginMessage, resume, session } from './api.js';
+import { logIn, loginMessage, noteActivity, resume, session } from './api.js';
 import { toast, Toasts } from './kit/toasts.js';
 import { Login } from './shell/login.js';
 import { Shell } from './shell/shell.js';
@@ -22,6 +22,9 @@ async function useCodeOfLink() {
 
 const App = () => html`${session.value ? html`<${Shell} />` : html`<${Login} />`}<${Toasts} />`;
 
+for (const input of ['pointerdown', 'click', 'keydown', 'wheel']) {
+  addEventListener(input, noteActivity, { capture: true, passive: true });
+}
 addEventListener('hashchange', useCodeOfLink);
 await useCodeOfLink();
 if (!session.value) await resume();

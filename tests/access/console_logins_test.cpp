@@ -12,7 +12,8 @@ using Refusal = ConsoleLogins::Refusal;
 
 constexpr Instant kNoon{1'796'000'000'000};
 constexpr const char* kBrowser = "192.0.2.7:50123";
-constexpr LoginThrottle::Rules kThrottleRules{5, 60s};
+constexpr ConsoleLogins::Rules kThrottleRules{{5, 60s}, 0s};
+constexpr ConsoleLogins::Rules kIdleRules{{5, 60s}, 30min};
 
 ConsoleLogins logins_of(const std::string& secret) {
   return ConsoleLogins({console_key(secret)});
@@ -193,4 +194,23 @@ TEST_CASE("an API token is valid until it expires or is revoked, whatever happen
   CHECK(refusal_of(find("tmq_b", kNoon)) == Refusal::unknown);
   REQUIRE(accounts.remove_token("ci"));
   CHECK(refusal_of(find("tmq_a", kNoon)) == Refusal::unknown);
+}
+
+TEST_CASE("a renewal postpones the idle timeout on both nodes, but not the end or a logout") {
+  ConsoleLogins first = logins_of("pair");
+  ConsoleLogins second = logins_of("pair");
+  const auto opened = first.log_in(code_of(first, 1), kBrowser, kIdleRules, kNoon).value();
+  const Instant end = kNoon + ConsoleLogins::kSessionLength;
+  auto session = opened;
+  for (Instant now = kNoon + 29min; now < end; now = now + 29min) {
+    CHECK(first.find(opened.token, nullptr, kBrowser, kIdleRules, now));
+    CHECK(second.find(session.token, nullptr, kBrowser, kIdleRules, now));
+    for (ConsoleLogins* const node : {&first, &second})  // Even if the timeout is now disabled.
+      CHECK_FALSE(node->find(session.token, nullptr, kBrowser, kThrottleRules, now + 1min));
+    session = first.renew(session.pass, kIdleRules, now);
+  }
+  CHECK(first.find(session.token, nullptr, kBrowser, kIdleRules, end - 1ms));
+  CHECK_FALSE(first.find(session.token, nullptr, kBrowser, kIdleRules, end));
+  REQUIRE(first.log_out(opened.pass.number, end - 1ms));
+  CHECK_FALSE(first.find(session.token, nullptr, kBrowser, kIdleRules, end - 1ms));
 }

@@ -272,3 +272,14 @@ test('an account signs in, changes its password, and signs out', async () => {
   await verdict(page, 'serves the clients');
   await close(page);
 });
+
+test('input renews the session, and a page that is left alone signs out', async () => {
+  const page = await open();
+  pair.leader().ctl('config', 'set', 'auth.console_idle_timeout_s', '2');
+  // Only a renewal gives this session the new timeout, and the reload gives it to the streams.
+  await Promise.all([page.waitForResponse('**/v1/renew'), page.keyboard.press('Shift')]);
+  await page.reload();
+  await page.getByRole('heading', { name: 'Sign in' }).waitFor();
+  pair.leader().ctl('config', 'set', 'auth.console_idle_timeout_s', '1800');
+  await close(page);
+});

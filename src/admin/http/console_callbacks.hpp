@@ -49,6 +49,8 @@ struct ConsoleCallbacks {
   // Gives the account a new password. `checked` is a result of check_password().
   std::function<Result<void>(const ConsoleSession& checked, const std::string& password)>
       set_password{};
+  // Restarts the idle timeout of a session, and returns its new token. Not for an API token.
+  std::function<SessionResult(const std::string& token, const std::string& address)> renew{};
   // The names of the session cookie. A login sets the first, and any of them is accepted.
   std::vector<std::string> cookies{"tandemq"};
 };

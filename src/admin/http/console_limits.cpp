@@ -12,20 +12,22 @@ Result<std::shared_ptr<void>> ConsoleLimits::admit(const ConsoleSession& session
                    count);
   };
   const std::size_t viewer = session.role == ConsoleRole::viewer ? 1 : 0;
+  // A renewal changes the token of a session, but not its number.
+  const std::string key = session.number == 0 ? session.token : std::to_string(session.number);
   {
     const std::lock_guard lock(mutex_);
-    const auto own = by_token_.find(session.token);
-    if (own != by_token_.end() && own->second >= kPerSession)
+    const auto own = by_session_.find(key);
+    if (own != by_session_.end() && own->second >= kPerSession)
       return too_many("This session has", kPerSession);
     if (viewers_ + viewer > kForViewers) return too_many("The viewers have", kForViewers);
     if (total_ >= kInTotal) return too_many("The web console has", kInTotal);
-    ++by_token_[session.token];
+    ++by_session_[key];
     viewers_ += viewer;
     ++total_;
   }
-  return std::shared_ptr<void>(nullptr, [this, token = session.token, viewer](void*) {
+  return std::shared_ptr<void>(nullptr, [this, key, viewer](void*) {
     const std::lock_guard lock(mutex_);
-    if (--by_token_[token] == 0) by_token_.erase(token);
+    if (--by_session_[key] == 0) by_session_.erase(key);
     viewers_ -= viewer;
     --total_;
   });

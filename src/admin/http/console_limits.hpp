@@ -33,7 +33,7 @@ class ConsoleLimits {
 
  private:
   std::mutex mutex_;
-  std::map<std::string, std::size_t> by_token_;
+  std::map<std::string, std::size_t> by_session_;
   std::size_t viewers_ = 0;
   std::size_t total_ = 0;
   std::chrono::steady_clock::time_point minute_ends_at_{};

@@ -146,6 +146,7 @@ void ConsoleRequest::route(httplib::Response& response) {
 
 void ConsoleRequest::serve_session(httplib::Response& response) {
   if (request_.path == "/v1/session") return show_session(response);
+  if (request_.path == "/v1/renew") return renew(response);
   if (request_.path == "/v1/logout") return log_out(response);
   auto admitted = parts_.limits.admit(session_);
   if (!admitted) return refuse_console(response, 503, admitted.error().text);

@@ -48,6 +48,7 @@ class ConsoleRequest {
   // Sets `session_` from the Bearer token or the cookie. Otherwise refuses, and returns false.
   [[nodiscard]] bool authenticate(httplib::Response& response);
   void log_in(httplib::Response& response);
+  void renew(httplib::Response& response);
   void log_out(httplib::Response& response);
   void change_password(httplib::Response& response);
   void show_session(httplib::Response& response) const;

@@ -1,4 +1,4 @@
-// ConsoleRequest: the routes of a session (login, session, logout and password), and its cookie.
+// ConsoleRequest: the routes of a session (login, session, renew, logout, password) and its cookie.
 #include "admin/http/console_request.hpp"
 #include "base/fmt.hpp"
 #include "base/time.hpp"
@@ -126,6 +126,16 @@ void ConsoleRequest::log_in(httplib::Response& response) {
   call.error = session.error().text;
   call.count = parts_.limits.count_refused_login(std::chrono::steady_clock::now());
   if (call.count > 0) parts_.calls.report(std::move(call));
+}
+
+// No other request counts as activity, because a page polls even when nobody is there.
+void ConsoleRequest::renew(httplib::Response& response) {
+  if (session_.number == 0) return refuse_console(response, 409, "An API token needs no renewal.");
+  auto renewed = parts_.callbacks.renew(session_.token, connection_.address());
+  if (!renewed) return refuse_access(response, renewed.error());
+  session_ = std::move(*renewed);
+  set_cookie(response);
+  show_session(response);
 }
 
 void ConsoleRequest::log_out(httplib::Response& response) {

@@ -143,6 +143,8 @@ void document_session_routes(Json& paths) {
   paths["/v1/login"]["post"] = std::move(login);
   paths["/v1/session"]["get"] =
       api_operation("session", "session", "Shows the caller's session.", session);
+  paths["/v1/renew"]["post"] = api_operation(
+      "renew", "session", "Restarts the idle timeout, and renews the cookie.", session);
   paths["/v1/logout"]["post"] =
       api_operation("logout", "session", "Ends the session, and deletes its cookie.",
                     documented_body("The session has ended.", {{"type", "object"}}));

@@ -134,6 +134,12 @@ constexpr ConfigOption kNodeOptions[] = {
      "last wrong password. 0 disables this protection."},
     {"auth.max_failure_delay_s", [](Config& c) -> ConfigField { return &c.auth.max_failure_delay; },
      number(1, 3'600), kLive, "The longest delay after a wrong password, in seconds."},
+    {"auth.console_idle_timeout_s",
+     [](Config& c) -> ConfigField { return &c.auth.console_idle_timeout; }, number(0, 43'200),
+     kLive,
+     "A session of the web console ends after this many seconds without a click, a key press or "
+     "scrolling. A new value applies from a session's next use. API tokens, and sessions from "
+     "'tandemqctl console --days', are exempt. 0 disables the timeout."},
     {"auth.http_url", [](Config& c) -> ConfigField { return &c.auth.http_url; }, any(),
      kAfterRestart,
      "The URL of a service that authenticates users who are not in auth.password_file: "

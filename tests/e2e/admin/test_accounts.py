@@ -172,3 +172,27 @@ def test_every_route_refuses_a_password_of_fewer_than_12_characters(daemon):
                 ctl_of(one).refused("admin", verb, name, input=short.encode())]
         assert all("at least 12 characters" in str(refusal) for refusal in refusals), refusals
     assert anna.call("password", old=PASSWORD, new="ü" * 12)[0] == 200
+
+
+def test_polling_and_streams_do_not_keep_an_idle_session_alive_on_either_node(pair):
+    both = pair(ANY_PORT)
+    both.await_sync()
+    first, second = both.primary, both.standby
+    add_account(first, "anna")
+    script = Browser(http_port(first),
+                     token=ctl_of(first).text("token", "create", "ci", "--role=viewer").strip())
+    active = logged_in(first, "anna")
+    ctl_of(first).text("config", "set", "auth.console_idle_timeout_s", "4")
+    display = linked_browser(first, "--read-only", "--days=1")
+    idle = [linked_browser(second), logged_in(first, "anna")]
+    stream = idle[1].open("POST", "/v1/watch", {})
+    assert stream.status == 200
+
+    def have_ended():
+        assert active.call("renew")[0] == 200
+        statuses = {one.at(node).call("status")[0] for one in idle for node in (first, second)}
+        return not stream.readline() and statuses == {401}
+
+    wait_until(have_ended, "the idle sessions and their stream to end")
+    assert [one.at(second).call("status")[0] for one in (active, display, script)] == [200] * 3
+    assert [one.call("renew")[0] for one in (*idle, script)] == [401, 401, 409]
