@@ -104,9 +104,27 @@ ConsoleLogins::Outcome<ConsoleLogins::PasswordCheck> ConsoleLogins::begin_passwo
   const std::string key(user.substr(0, kConsoleUserSizeMax + 1));  // No account has a longer name.
   auto attempt = throttle_.admit({network_of(address), "user " + key, false}, rules.throttle, wall);
   if (!attempt) return tl::unexpected(Refusal::throttled);
+  std::erase_if(known_networks_,
+                [&](const auto& entry) { return !accounts.people.contains(entry.first); });
+  const auto known = known_networks_.find(key);
+  const bool is_known =
+      known != known_networks_.end() && std::ranges::count(known->second, attempt->network) > 0;
+  auto name_attempt = name_throttle_.admit({(is_known ? "known " : "other ") + key, "", false},
+                                           rules.throttle, wall);
+  if (!name_attempt) {
+    throttle_.withdraw(*attempt);
+    return tl::unexpected(Refusal::throttled);
+  }
   const auto found = accounts.people.find(key);
   return PasswordCheck{key, found == accounts.people.end() ? Account() : found->second,
-                       std::move(*attempt)};
+                       std::move(*attempt), std::move(*name_attempt)};
+}
+
+void ConsoleLogins::remember_network(const std::string& user, const std::string& network) {
+  std::deque<std::string>& networks = known_networks_[user];
+  std::erase(networks, network);
+  networks.push_back(network);
+  if (networks.size() > kKnownNetworksMax) networks.pop_front();
 }
 
 // If the account has changed meanwhile, the session has its old stamp, and find() refuses it.
@@ -115,13 +133,18 @@ ConsoleLogins::Outcome<ConsoleLogins::Session> ConsoleLogins::end_password(
     const Rules& rules, Instant wall) {
   if (!matches.has_value()) {
     throttle_.withdraw(check.attempt);
+    name_throttle_.withdraw(check.name_attempt);
     return tl::unexpected(Refusal::busy);
   }
   if (!*matches) {
     throttle_.record_failure(check.attempt, rules.throttle, wall);
+    name_throttle_.record_failure(check.name_attempt, rules.throttle, wall);
     return tl::unexpected(Refusal::password);
   }
   throttle_.record_success(check.attempt);
+  // Clearing the name's failures would show a guesser that the account exists.
+  name_throttle_.withdraw(check.name_attempt);
+  remember_network(check.user, check.attempt.network);
   return start_session(
       {{}, check.account.role, 0, 0, kSessionLength, random, check.user, check.account.stamp()},
       rules, wall);
@@ -155,6 +178,7 @@ ConsoleLogins::Outcome<ConsolePass> ConsoleLogins::find(std::string_view token,
   const auto found = accounts->people.find(pass->user);
   if (found == accounts->people.end() || found->second.stamp() != pass->account)
     return tl::unexpected(Refusal::expired);
+  remember_network(pass->user, network_of(address));
   return pass;
 }
 

@@ -14,6 +14,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -30,8 +31,9 @@ class ConsoleLogins {
  public:
   static constexpr Milliseconds kCodeLifetime = 5min;
   static constexpr Milliseconds kSessionLength = 12h;
-  static constexpr std::size_t kLogoutsMax = 10'000;   // Sessions that have not expired yet.
-  static constexpr std::size_t kRenewalsMax = 10'000;  // Sessions whose renewal is remembered.
+  static constexpr std::size_t kLogoutsMax = 10'000;    // Sessions that have not expired yet.
+  static constexpr std::size_t kRenewalsMax = 10'000;   // Sessions whose renewal is remembered.
+  static constexpr std::size_t kKnownNetworksMax = 16;  // For each account.
 
   struct Rules {
     LoginThrottle::Rules throttle;
@@ -45,7 +47,7 @@ class ConsoleLogins {
                   // connected.
     expired,      // Expired, idle or ended, or its account has changed.
     password,     // The user is unknown, or the password is wrong.
-    throttled,    // Too many wrong guesses came from this address.
+    throttled,    // Too many wrong guesses came from this address, or for this name.
     busy,         // The password could not be checked.
     no_accounts,  // The caller does not know the accounts.
   };
@@ -79,8 +81,11 @@ class ConsoleLogins {
     std::string user;
     Account account;  // Its hash is empty if the user is unknown.
     LoginThrottle::Attempt attempt;
+    LoginThrottle::Attempt name_attempt;
   };
-  // Admits a guess, unless the address is throttled. Call verify_account_password() next.
+  // Admits a guess, unless the address or the name is throttled. A name is throttled whether or not
+  // it has an account. The networks from which the account has been used have a separate count, so
+  // that strangers elsewhere cannot lock its owner out. Call verify_account_password() next.
   Outcome<PasswordCheck> begin_password(const Accounts& accounts, std::string_view user,
                                         std::string_view address, const Rules&, Instant wall);
   // Records the result of the check, or that there is none, and starts a session if it `matches`.
@@ -118,6 +123,7 @@ class ConsoleLogins {
                             const Rules& rules, Instant wall);
   [[nodiscard]] Session start_session(ConsolePass pass, const Rules& rules, Instant wall) const;
   [[nodiscard]] Session sign_session(ConsolePass pass, const Rules& rules, Instant wall) const;
+  void remember_network(const std::string& user, const std::string& network);
   [[nodiscard]] bool is_idle(const ConsolePass& pass, Instant wall) const;
 
   const std::vector<std::string> keys_;
@@ -126,6 +132,8 @@ class ConsoleLogins {
   Numbers issued_;                                  // The unused codes from make_code().
   std::map<std::uint64_t, Milliseconds> renewals_;  // The latest session_length, by pass number.
   LoginThrottle throttle_;
+  LoginThrottle name_throttle_;  // Counts by account name in place of the network.
+  std::map<std::string, std::deque<std::string>> known_networks_;  // By account, the oldest first.
 };
 
 }  // namespace tandemq

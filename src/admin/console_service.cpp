@@ -52,7 +52,9 @@ ConsoleRefusal refusal_of(ConsoleLogins::Refusal refusal) {
     case ConsoleLogins::Refusal::throttled:
       break;
   }
-  return {Cause::paused, "Too many wrong logins came from this address. Try again in a minute."};
+  return {Cause::paused,
+          "Too many wrong logins came from this address, or for this name. Try again in a minute, "
+          "or use a link from 'tandemqctl console'."};
 }
 
 ConsoleSession session_of(const ConsolePass& pass, std::string token) {

@@ -160,7 +160,30 @@ TEST_CASE("wrong passwords throttle their address, and unchecked ones do not cou
   CHECK(refusal_of(try_password(logins, accounts, false)) == Refusal::password);
   for (int i = 0; i < 20; ++i) CHECK_FALSE(try_password(logins, accounts, false));
   CHECK(refusal_of(try_password(logins, accounts, true)) == Refusal::throttled);
-  CHECK(logins.begin_password(accounts, "anna", "192.0.2.8:1", kThrottleRules, kNoon));
+  CHECK(logins.begin_password(accounts, "ben", "192.0.2.8:1", kThrottleRules, kNoon));
+}
+
+TEST_CASE(
+    "guesses from many addresses are slowed alike for any name, and the owner still logs in") {
+  ConsoleLogins logins = logins_of("pair");
+  const Accounts accounts = with_anna();
+  Instant now = kNoon;
+  const auto attempt = [&](const char* user, const std::string& address, bool matches) {
+    const auto check = logins.begin_password(accounts, user, address, kThrottleRules, now);
+    if (!check) return refusal_of(check);
+    return refusal_of(logins.end_password(*check, matches, 1, kThrottleRules, now));
+  };
+  int checked = 0;
+  for (int i = 0; i < 600; ++i, now = now + 1s) {
+    CHECK_FALSE(attempt("anna", kBrowser, true).has_value());
+    const std::string address = "[2001:db8:" + std::to_string(i) + "::1]:1";
+    const auto refusal = attempt("anna", address, false);
+    CHECK(refusal == attempt("nobody", address, false));
+    if (refusal == Refusal::password) ++checked;
+  }
+  CHECK(checked <= 60);  // Five in each of ten minutes, and ten until the pause is longest.
+  now = now + 1min;
+  CHECK_FALSE(attempt("anna", "192.0.2.8:1", true).has_value());
 }
 
 TEST_CASE("a logout ends one session on both nodes, and is remembered until that expires") {

@@ -131,7 +131,8 @@ constexpr ConfigOption kNodeOptions[] = {
      "then twice as long each time. At most this many logins from the address are then checked at "
      "once, and the others are refused (0x9F; MQTT 3: code 3). Correct passwords are not delayed, "
      "and repeating the same wrong password does not count. The count resets an hour after the "
-     "last wrong password. 0 disables this protection."},
+     "last wrong password. The web console also counts by account name. 0 disables this "
+     "protection."},
     {"auth.max_failure_delay_s", [](Config& c) -> ConfigField { return &c.auth.max_failure_delay; },
      number(1, 3'600), kLive, "The longest delay after a wrong password, in seconds."},
     {"auth.console_idle_timeout_s",

@@ -1,8 +1,10 @@
 """Accounts, API tokens and the sessions of the web console."""
 
+import http.client
 import json
 import time
 
+from support.client import TIMEOUT_S
 from support.console import Browser, linked_browser, make_certificate
 from support.ctl import ctl_of
 from support.monitoring import ANY_PORT, http_port
@@ -110,6 +112,23 @@ def test_guesses_are_throttled_and_do_not_show_which_accounts_exist(daemon):
     known, unknown = (browser.call("login", user=user, password="guess") for user in ("anna", "x"))
     assert known == unknown and known[0] == 401
     wait_until(lambda: browser.call("login", user="anna", password="guess")[0] == 429, "a pause")
+
+
+def test_guesses_from_many_addresses_are_throttled_but_do_not_lock_the_owner_out(daemon):
+    one = daemon(ANY_PORT)
+    add_account(one, "anna")
+    logged_in(one, "anna")
+
+    def guess(user, host):
+        line = http.client.HTTPConnection("127.0.0.1", http_port(one), timeout=TIMEOUT_S,
+                                          source_address=(f"127.0.1.{host}", 0))
+        line.request("POST", "/v1/login", json.dumps({"user": user, "password": "guess"}))
+        response = line.getresponse()
+        return response.status, response.read()
+
+    unknown, known = ({guess(user, host) for host in range(1, 21)} for user in ("x", "anna"))
+    assert known == unknown and {status for status, _ in known} == {401, 429}
+    logged_in(one, "anna")
 
 
 def test_a_request_from_another_site_changes_nothing(daemon):
