@@ -13,6 +13,7 @@
 #include "config/options/options.hpp"
 #include "core/disk_guard.hpp"
 #include "os/process_limits.hpp"
+#include "settings/config_history.hpp"
 
 #include <functional>
 #include <memory>
@@ -59,7 +60,7 @@ Result<void> set_own_password(const CommandHandlers& handlers, const ConsoleSess
   const Json arguments{{"name", checked.user},
                        {"new_password", password},
                        {"if_version", checked.version},
-                       {"author", console_author(checked.user)}};
+                       {"author", checked.user + std::string(kOwnPasswordAuthorEnd)}};
   AdminCall caller;
   caller.user = checked.user;
   const CommandForwarding& forwarding = handlers.forwarding;

@@ -243,7 +243,8 @@ Result<ConfigRows> ConfigService::execute(const View& view, const ConfigCall& ca
     return review_files(view).map(
         [&](const auto& reviewed) { return list_differences(reviewed, view.history); });
   if (!view.leads) return failure(kNotPrimary);
-  if (arguments.value("if_version", view.history.number()) != view.history.number())
+  if (!view.history.is_current(arguments.value("if_version", view.history.number()),
+                               text_of(arguments, "author")))
     return failure("Nothing was changed: version {} is in effect, not the expected one.",
                    view.history.number());
   const LocalConfigRef& local = view.in_force.local;

@@ -162,8 +162,18 @@ const ConfigVersion* ConfigHistory::newest() const {
 }
 
 const ConfigVersion* ConfigHistory::find(std::uint64_t number) const {
-  const auto found = std::ranges::find(versions_, number, &ConfigVersion::number);
-  return found == versions_.end() ? nullptr : &*found;
+  const auto found = std::ranges::lower_bound(versions_, number, {}, &ConfigVersion::number);
+  if (found == versions_.end()) return nullptr;
+  const bool stands_in = found != versions_.begin() && found->is_own_password();
+  return found->number == number || stands_in ? &*found : nullptr;
+}
+
+bool ConfigHistory::is_current(std::uint64_t version, std::string_view author) const {
+  const auto conflicts = [&](const ConfigVersion& other) {
+    return other.number > version && (!other.is_own_password() || other.author == author);
+  };
+  return version == number() ||
+         (find(version) != nullptr && std::ranges::none_of(versions_, conflicts));
 }
 
 const StoredItem* ConfigHistory::item(std::string_view name) const {
@@ -302,9 +312,16 @@ void ConfigHistory::delete_oldest(const ConfigVersion& next, ConfigChange& chang
     return true;
   };
   keep(next);
-  std::size_t count = 1;
-  for (auto one = versions_.rbegin(); one != versions_.rend(); ++one)
-    if (++count > kConfigVersionsMax || !keep(*one)) break;
+  bool in_password_run = next.is_own_password();
+  std::size_t count = in_password_run ? 0 : 1;
+  for (auto one = versions_.rbegin(); one != versions_.rend(); ++one) {
+    if (!one->is_own_password()) {
+      in_password_run = false;
+      ++count;
+    }
+    if (in_password_run && one->author == next.author) continue;
+    if (count > kConfigVersionsMax || !keep(*one)) break;
+  }
   for (const auto& entry : entries_.snapshot())
     if (!kept.contains(entry->key)) change.commit.push_back({entry->key, {}});
 }

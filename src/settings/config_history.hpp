@@ -36,6 +36,10 @@ inline constexpr std::size_t kConfigBlockMax = 64U << 10U;  // Bytes.
 // The oldest versions are deleted beyond either limit. The newest one always stays.
 inline constexpr std::size_t kConfigVersionsMax = 1'000;
 inline constexpr std::size_t kConfigHistoryBytesMax = 64U << 20U;
+// The end of the author of a version in which a console account has changed its own password. Even
+// a viewer can make such versions at will, so they do not count towards kConfigVersionsMax, and an
+// unbroken run of them keeps only the last one of each account.
+inline constexpr std::string_view kOwnPasswordAuthorEnd = ", own password";
 
 struct StoredItem {
   std::string hash;    // See hash_of().
@@ -51,6 +55,7 @@ struct ConfigVersion {
 
   // Returns the item, or null if this version does not have it.
   [[nodiscard]] const StoredItem* find(std::string_view name) const;
+  [[nodiscard]] bool is_own_password() const { return author.ends_with(kOwnPasswordAuthorEnd); }
 };
 
 // The content that was edited, and the last version that was seen to have it.
@@ -106,7 +111,8 @@ class ConfigHistory {
   [[nodiscard]] const std::vector<ConfigVersion>& versions() const { return versions_; }
   // Returns the newest version, or null if there is none.
   [[nodiscard]] const ConfigVersion* newest() const;
-  // Returns the version with this number, or null.
+  // Returns the version with this number, or null. For a password change that a later one has
+  // replaced, returns the next version, which differs only in the passwords of accounts.
   [[nodiscard]] const ConfigVersion* find(std::uint64_t number) const;
   // Returns the item as the newest version has it, or null.
   [[nodiscard]] const StoredItem* item(std::string_view name) const;
@@ -116,6 +122,9 @@ class ConfigHistory {
   [[nodiscard]] const ConfigVersion* last_with(std::string_view name, std::string_view hash,
                                                std::uint64_t since = 0) const;
 
+  // Returns whether `author` may base a change on this version: nothing has happened since, except
+  // that other accounts have changed their own passwords.
+  [[nodiscard]] bool is_current(std::uint64_t version, std::string_view author) const;
   // Returns whether the item has the hash of `base` in the newest version and in all versions after
   // that of `base`. A change that was undone still counts as one: it may have reached a node's file
   // just before a crash, and an edit would then contain it.

@@ -178,6 +178,7 @@ ItemDiff diff_of(std::string_view name, const ItemContent& before, const ItemCon
 
 Result<std::vector<std::string>> describe_version(const ConfigHistory& history,
                                                   const ConfigVersion& version) {
+  if (version.is_own_password()) return std::vector{version.summary};
   std::vector<std::string> lines;
   const ConfigVersion* const previous = history.find(version.number - 1);
   if (previous == nullptr) {

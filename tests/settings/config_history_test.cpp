@@ -36,6 +36,27 @@ TEST_CASE("a version keeps each content byte for byte, and tells empty from unse
   CHECK(*history.content("1.ocsp") == binary);
 }
 
+TEST_CASE("any number of own password changes keep all other versions, and conflict with none") {
+  std::mt19937 random(1);
+  ConfigHistory history({});
+  std::vector<std::uint64_t> saves;
+  for (std::size_t i = 0; i < kConfigVersionsMax + 100; ++i) {
+    if (i % 300 == 0) {
+      history = history.with(change_of(history, std::to_string(i)));
+      saves.push_back(history.number());
+    }
+    const std::string author = std::to_string(random() % 3).append(kOwnPasswordAuthorEnd);
+    history = history.with(
+        history.append({{"accounts", make_content(std::to_string(i))}}, Instant{7}, author, ""));
+    const std::uint64_t seen = random() % (history.number() + 2);
+    CHECK(history.is_current(seen, "anna") == (seen >= saves.back() && seen <= history.number()));
+    CHECK_FALSE(history.is_current(history.number() - 1, author));
+  }
+  CHECK(history.versions().size() == 4 * saves.size());
+  for (const std::uint64_t number : saves) CHECK(history.find(number)->author == "anna");
+  for (const ConfigVersion& version : history.versions()) CHECK(history.contents(version));
+}
+
 TEST_CASE("deleting one of many users adds at most two blocks") {
   std::string users = many_users(20'000);
   ConfigHistory history({});

@@ -40,7 +40,7 @@ def test_a_login_survives_a_failover_and_a_logout_ends_it_on_both_nodes(pair):
     assert anna.call("password", old="first password", new=PASSWORD)[0] == 200
     assert before.call("status")[0] == 401
     assert anna.at(first).call("status")[0] == 200  # She has a new cookie.
-    assert first.ask_rows("config history")[-1]["author"] == "anna, console"
+    assert first.ask_rows("config history")[-1]["author"] == "anna, own password"
 
     leaving = logged_in(first, "anna")
     stolen = leaving.at(second)
@@ -215,3 +215,29 @@ def test_polling_and_streams_do_not_keep_an_idle_session_alive_on_either_node(pa
     wait_until(have_ended, "the idle sessions and their stream to end")
     assert [one.at(second).call("status")[0] for one in (active, display, script)] == [200] * 3
     assert [one.call("renew")[0] for one in (*idle, script)] == [401, 401, 409]
+
+
+def test_a_viewers_password_changes_neither_defeat_a_save_nor_fill_the_history(pair):
+    both = pair(ANY_PORT)
+    both.await_sync()
+    add_account(both.primary, "vera", "viewer")
+    ctl, vera = ctl_of(both.primary), logged_in(both.primary, "vera")
+    before = ctl.rows("config", "history")
+    version = before[-1]["version"]
+    for node in (both.primary, both.standby, both.primary):
+        vera = vera.at(node)
+        assert vera.call("password", old=PASSWORD, new=PASSWORD)[0] == 200
+
+    save = ("config", "set", "auth.max_failures", "7")
+    for seen in range(version, version + 4):
+        ctl.text(*save, f"--if-version={seen}", "--dry-run")
+    for wrong in (version - 1, version + 4):
+        assert "not the expected one" in ctl.refused(*save, f"--if-version={wrong}")
+    ctl.text(*save, f"--if-version={version}")
+    assert "not the expected one" in ctl.refused(*save, f"--if-version={version + 3}")
+    for node in (both.primary, both.standby):
+        added = ctl_of(node).rows("config", "history")[len(before):]
+        assert [row["version"] for row in added] == [version + 3, version + 4]
+    assert "vera" in ctl.text("config", "changes", str(version + 3))
+    assert "vera" not in ctl.text("config", "changes", str(version + 4))
+    assert "'7' to '5'" in ctl.text("config", "rollback", str(version + 1))
