@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::string_view kSeedComment = "# The salts are derived from ";
 constexpr std::size_t kDerivedSaltSize = 16;
+// The password in packaging/compose/two-hosts/env.example.
+constexpr std::string_view kPlaceholderPassword = "change-this-password";
 
 bool is_password_hash(std::string_view password) {
   return find_password_hash(password) == 0;
@@ -50,6 +52,8 @@ Result<void> add_plain_user(std::string_view entry, PlainUsers& users) {
     return failure(
         "the password looks like a hash, but only $6$, $7$, $argon2id$ and $scram-sha-256$ "
         "directly after the colon are supported");
+  if (password == kPlaceholderPassword)
+    return failure("the password is the placeholder from the example; choose your own");
   if (!users.emplace(user, password).second) return failure("the user is listed twice");
   return {};
 }

@@ -201,6 +201,7 @@ class TwoHosts:
         self.nodes = {name: docker_host(lan, name) for name in "ab"}
         for name, command in commands_under("docker", "A pair on two hosts"):
             if command.startswith("rsync "):  # The hosts have no ssh.
+                self.nodes[name].type(f"sed -i s/change-this-password/{LOGIN[1]}/ .env")
                 command = f"cp -a /opt/tandemq {self.nodes['b'].host.directory}/opt"
             if command.endswith(" doctor"):
                 self.await_good()
