@@ -1,6 +1,7 @@
 """Configuration as a container gets it: variables, first users, and files that a tool owns."""
 
 import pathlib
+import re
 import shutil
 import ssl
 import tempfile
@@ -13,6 +14,7 @@ from support.certificates import Authority
 from support.ctl import ctl_of
 from support.daemon import CHECK_CONFIG, run_daemon
 from support.logins import as_user, lets_in
+from support.paths import ROOT
 from support.ports import free_port
 
 LOGINS = ("--auth.anonymous=false", "--auth.max_failures=0")
@@ -58,6 +60,25 @@ def test_wrong_variables_are_named_and_their_passwords_are_not(monkeypatch):
     assert done.stderr.splitlines() == [
         "warning: the variable TANDEMQ_USER is not a setting and is ignored; did you mean "
         "TANDEMQ_USERS?", "error: TANDEMQ_USERS, entry 2: expected NAME:PASSWORD"]
+
+
+@pytest.mark.once
+def test_the_placeholder_password_of_compose_stops_only_a_new_broker(daemon, monkeypatch, tmp_path):
+    example = (ROOT / "packaging/compose/two-hosts/env.example").read_text()
+    users = re.search("TANDEMQ_USERS='(.*)'", example)[1]
+    path = tmp_path / "users"
+    path.write_text(users)
+    existing = daemon()
+    assert "the placeholder" in ctl_of(existing).refused("passwd", "import", str(path))
+    # The chart passes its users as a file.
+    for variable, text in (("TANDEMQ_USERS", users), ("TANDEMQ_USERS_FILE", str(path))):
+        monkeypatch.setenv(variable, text)
+        existing.restart()
+        done = run_daemon("--config=/dev/null", f"--data.dir={tmp_path / variable}",
+                          f"--admin.socket={tmp_path / 'new.sock'}", "--admin.group=",
+                          "--admin.http=", f"--listener=mqtt://127.0.0.1:{free_port()}")
+        assert done.returncode != 0 and "the placeholder" in done.stderr, done.stderr
+        monkeypatch.delenv(variable)
 
 
 def test_the_first_users_are_used_once(pair, monkeypatch):

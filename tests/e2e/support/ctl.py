@@ -30,8 +30,8 @@ class Ctl:
     def record(self, *words, **options):
         return json.loads(self.text("--json", *words, **options))
 
-    def refused(self, *words, code=1):
-        done = self.run(*words)
+    def refused(self, *words, code=1, **how):
+        done = self.run(*words, **how)
         assert done.returncode == code, (done.returncode, done.stdout, done.stderr)
         assert done.stdout == b""
         return done.stderr.decode()
