@@ -48,7 +48,7 @@ constexpr DocumentedError kDocumentedErrors[] = {
     {"401", "NoSession", "The login, session or token is wrong, or has expired."},
     {"403", "Forbidden", "The role is too low, a header is missing, or TLS is required."},
     {"409", "Failed", "The command has failed. The text says why."},
-    {"429", "TooManyRequests", "Too many wrong logins came from this address."},
+    {"429", "TooManyRequests", "Too many wrong logins came from this address, or for this name."},
     {"503", "Busy", "The broker does not respond, or too many requests are open."},
     {"default", "OtherError", "Another error, such as a body that is chunked or too long."}};
 
