@@ -1,7 +1,7 @@
 // Hooks that keep a page's data current, across failovers, and only while the tab is visible.
 import { signal } from '@preact/signals';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { ask, may, primary, read, revision } from '../api.js';
+import { ask, may, primary, read, revision, session } from '../api.js';
 
 const POLL_MS = 5000;
 const RETRY_MS = 1000;
@@ -76,6 +76,14 @@ export function useStream(name, args, onRows, { onOpen } = {}) {
 // Drafts may hold passwords, so they stay in memory.
 const drafts = signal({});
 export const discardDrafts = () => { drafts.value = {}; };
+
+// Drafts outlast an idle timeout, but only for their author.
+let draftsAuthor;
+session.subscribe((opened) => {
+  if (!opened || opened.user === draftsAuthor) return;
+  draftsAuthor = opened.user;
+  discardDrafts();
+});
 
 export function useDraft(key, initial) {
   const current = (all) => (Object.hasOwn(all, key) ? all[key] : initial);
