@@ -9,8 +9,12 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace tandemq {
+
+// The prefix of the path of a file that exists only in the log, because this node names no copy.
+inline constexpr std::string_view kLogPath = "log:";
 
 class FileContents {
  public:

@@ -75,9 +75,6 @@ std::vector<ItemFile> item_files(const Config& config);
 // Returns the values of the settings that the log replicates, by key, with one value on each line.
 ItemContents item_settings(const Config& config);
 
-// The prefix of the path of a file that exists only in the log, because this node names no copy.
-inline constexpr std::string_view kLogPath = "log:";
-
 // Overrides a node's own settings and files with the items. Ignores unknown items. Fails, and names
 // the setting, if this version of tandemq does not accept a value.
 Result<void> apply_items(const ItemContents& items, Config& config, FileContents& files);

@@ -2,10 +2,13 @@
 
 #include "base/text.hpp"
 #include "cli/config_files.hpp"
+#include "cli/data/offline_broker.hpp"
+#include "cli/output.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
 #include "config/files.hpp"
 #include "os/files.hpp"
+#include "settings/config_history.hpp"
 
 #include <array>
 #include <filesystem>
@@ -44,12 +47,37 @@ Result<std::string> read_certificates(const std::string& directory) {
   return all;
 }
 
-// Returns the settings of the running broker, or else those of the configuration file, or else the
-// defaults.
-Config current_settings(const AdminClient& client) {
-  if (auto asked = ask_settings(client)) return std::move(asked->config);
-  std::error_code ignored;
-  return fs::exists(kConfigFile, ignored) ? load_config(kConfigFile, {}).config : Config();
+// Overrides the settings of a stopped broker with the newest version in its log.
+Result<void> apply_stored_version(Config& config, FileContents& files) {
+  if (std::error_code ignored; !fs::exists(config.data_dir + "/store", ignored)) return {};
+  const auto broker = OfflineBroker::open(config);
+  if (!broker) return tl::unexpected(broker.error());
+  const ConfigHistory history((*broker)->state().config().snapshot());
+  if (history.newest() == nullptr) return {};
+  return history.contents(*history.newest()).and_then([&](const ItemContents& items) {
+    return apply_items(items, config, files);
+  });
+}
+
+// Returns the settings in effect, or the defaults if there is no broker. Puts the users of the log
+// into `files`.
+Config current_settings(const AdminClient& client, std::string path, FileContents& files) {
+  if (path.empty()) {
+    if (auto asked = ask_settings(client)) {
+      const auto rows = client.ask_rows("config items", Json{{"name", kPasswordItem}});
+      for (const Json& row : rows.value_or(std::vector<Json>()))
+        if (const auto users = get_payload(row, "payload"))
+          files.put(asked->config.auth.password_file, make_content(*users));
+      return std::move(asked->config);
+    }
+    path = kConfigFile;
+  }
+  if (std::error_code ignored; !fs::exists(path, ignored)) return {};
+  Config config = load_config(path, {}).config;
+  if (const auto applied = apply_stored_version(config, files); !applied)
+    print_note("warning: the broker's stored users and rules were not considered. " +
+               applied.error().text);
+  return config;
 }
 
 // Returns whether the 'include' line of the broker's configuration covers the file.
@@ -61,16 +89,19 @@ bool is_read_by_broker(const std::string& out) {
 
 }  // namespace
 
-MosquittoTarget mosquitto_target(const AdminClient& client, const std::string& out) {
+MosquittoTarget mosquitto_target(const AdminClient& client, const std::string& out,
+                                 const std::string& config) {
   MosquittoTarget target;
-  target.read = [](const std::string& path) {
+  FileContents stored;
+  target.current = current_settings(client, config, stored);
+  target.read = [stored](const std::string& path) {
+    if (path.starts_with(kLogPath)) return stored.read(path);
     std::error_code ignored;
     return fs::is_directory(path, ignored) ? read_certificates(path) : read_text_file(path);
   };
   if (!out.empty()) target.files = fs::absolute(out).replace_extension().string();
   std::array<char, 256> host{};
   if (::gethostname(host.data(), host.size() - 1) == 0) target.host = host.data();
-  target.current = current_settings(client);
   return target;
 }
 

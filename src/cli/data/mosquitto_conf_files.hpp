@@ -10,8 +10,10 @@
 namespace tandemq {
 
 // Returns the description of this machine that the translation needs. `out` is the path of the new
-// configuration file, or empty if none is written.
-MosquittoTarget mosquitto_target(const AdminClient& client, const std::string& out);
+// configuration file, or empty if none is written. `config` is the file of a stopped broker, or
+// empty for the running or else the installed one.
+MosquittoTarget mosquitto_target(const AdminClient& client, const std::string& out,
+                                 const std::string& config);
 
 // Writes the configuration `text` to `out`, together with the files that it names: all or none.
 // Fails if `out` exists, or if the broker includes it and would no longer start.

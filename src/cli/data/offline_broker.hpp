@@ -26,6 +26,7 @@ class OfflineBroker {
   OfflineBroker(const OfflineBroker&) = delete;
   OfflineBroker& operator=(const OfflineBroker&) = delete;
 
+  [[nodiscard]] const State& state() const { return state_; }
   // Executes "import lines", and returns the response that a running broker would give.
   Result<Json> import_lines(const Json& arguments);
   // Makes the import final: replaces the store with the working copy. No other call may follow.

@@ -108,7 +108,8 @@ int run_import_mosquitto(const AdminClient& client, const Request& request) {
   MosquittoDbOptions info;
   info.now = request.now;
   if (!conf_path.empty()) {
-    const auto conf = read_conf(conf_path, mosquitto_target(client, out));
+    const auto conf =
+        read_conf(conf_path, mosquitto_target(client, out, text_of(arguments, "config")));
     if (!conf) return print_error(conf.error());
     // An existing translation is kept, because the operator may have edited it.
     if (uses_defaults && !is_dry && std::filesystem::exists(out))

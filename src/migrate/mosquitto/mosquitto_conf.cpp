@@ -5,6 +5,7 @@
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "config/file_contents.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/options/options.hpp"
 #include "migrate/mosquitto/mosquitto_access.hpp"
@@ -127,6 +128,11 @@ class ConfTranslator {
     const std::string& first = served.front().access.*value;
     const bool same = std::ranges::all_of(
         served, [&](const TranslatedListener& one) { return one.access.*value == first; });
+    if (same && !first.empty() && current.starts_with(kLogPath))
+      note(Kind::differs,
+           key +
+               ": the broker has its own version of this file in its log. To replace it, start the "
+               "broker and run 'tandemqctl config reload --force'.");
     if (same && !first.empty()) return set(key, first, key + ": ");
     if (same && current.empty()) return;
     for (TranslatedListener& one : served) one.parameters.emplace_back(key, one.access.*value);
