@@ -251,7 +251,8 @@ Result<std::vector<LocalCopy>> ConfigService::review_files(const View& view, boo
       read_local_config(merged(view.in_force.local->config, loaded.config), skips_large);
   std::vector<LocalCopy> reviewed = configuration_.review(*local, view.history);
   if (!local->is_complete) return reviewed;
-  asio::post(parts_.io, [this, problem = unused_file_problem(reviewed, view.history)] {
+  const bool follows = !local->config.follower.of.empty();
+  asio::post(parts_.io, [this, problem = unused_file_problem(reviewed, view.history, follows)] {
     unused_problem_ = problem;
   });
   if (const auto edits = edits_of(reviewed, view.history, false); edits && edits->empty())
@@ -327,13 +328,19 @@ Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool fo
   const Config& running = view.in_force.settings.config;
   const auto local = read_local_config(merged(view.in_force.local->config, loaded.config));
   const std::vector<LocalCopy> reviewed = configuration_.review(*local, view.history);
+  const std::string author = author_of(NodeChangeKind::reload, running.node_id);
+  // Moved files get a version of their own, because the primary recognises them by their content.
+  if (const auto moves = moves_of(reviewed, view.history); !view.leads && !moves.empty())
+    if (const auto sent = send_to_primary(moves, author)) {
+      configuration_.note_committed(moves, sent->version);
+      return read_view().and_then([&](const View& next) { return reload_now(next, force); });
+    }
   auto edits = configuration_.own_edits(reviewed, view.history, force);
   if (!edits) return refuse(edits.error(), true);
   // Until its first version arrives, a standby has only its own files.
   if (!view.leads && view.history.newest() == nullptr) edits->clear();
-  const std::string author = author_of(NodeChangeKind::reload, running.node_id);
   auto proposal = propose_config({*edits, author, view.now}, local, view.history, view.in_force);
-  if (!proposal) return refuse(proposal.error());
+  if (!proposal) return refuse(proposal.error(), !running.managed.empty() && !edits->empty());
   Lines lines;
   for (const ReloadChange& one : compare(running, proposal->built.settings.config))
     lines.push_back(describe_change(one));

@@ -91,17 +91,18 @@ ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const Config
       for (const std::string& line : diff.lines) add("  " + line);
     };
     if (!copy.error.empty()) add(copy.error);
+    if (copy.inherited) add("its listener has moved, and no version has that change yet");
     if (const std::string note = outdated_note(copy, history); !note.empty()) add(note);
     if (copy.state != LocalCopy::State::edited && copy.state != LocalCopy::State::conflict &&
         !(copy.state == LocalCopy::State::managed && copy.content))
       continue;
-    const ItemContent in_force = history.content(copy.name);
+    const ItemContent in_force = active_content(copy, history);
     const auto base = history.content_with(copy.name, copy.base);
     if (copy.state == LocalCopy::State::conflict && base) {
       add_diff("this node: ", *base, copy.content);
       add_diff("current: ", *base, in_force);
     } else {
-      add_diff("", in_force, copy.inherited ? copy.inherited : copy.content);
+      add_diff("", in_force, copy.content);
     }
   }
   if (rows.empty())

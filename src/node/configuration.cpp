@@ -17,7 +17,7 @@ namespace tandemq {
 
 Result<void> Configuration::open(const Config& config, std::string_view users,
                                  const ConfigEntries& entries, Logger& log) {
-  node_ = {config.node_id, !has_remote_node(config)};
+  node_ = {config.node_id, !has_remote_node(config), !config.follower.of.empty()};
   path_ = config.data_dir + "/config.bases";
   if (std::error_code error; std::filesystem::exists(path_, error) || error) {
     auto text = read_file(path_);
@@ -108,7 +108,7 @@ Result<ConfigProposal> Configuration::propose_at_lead(const ConfigHistory& histo
   }
   const auto edits = own_edits(review(*in_force.local, history), history, false);
   auto proposal = edits.and_then(propose);
-  refusal = {proposal ? "" : proposal.error().text, !edits};
+  refusal = {proposal ? "" : proposal.error().text, !edits || !edits->empty()};
   if (proposal || history.newest() == nullptr) return proposal;
   log.error("only edits that restrict access are applied: {}", refusal.reason);
   Restrictions found = restrictions(in_force, history);
@@ -153,7 +153,7 @@ Result<void> Configuration::save() {
 }
 
 std::string outdated_note(const LocalCopy& reviewed, const ConfigHistory& history) {
-  if (reviewed.state != LocalCopy::State::outdated) return {};
+  if (reviewed.state != LocalCopy::State::outdated || reviewed.inherited) return {};
   const ItemKind kind = kind_of_item(reviewed.name);
   const std::string version = fmt::format("version {}", history.number());
   if (kind == ItemKind::value) {

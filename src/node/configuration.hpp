@@ -62,8 +62,8 @@ class Configuration {
   Result<ConfigProposal> propose_at_lead(const ConfigHistory& history, Instant now, Logger& log);
 
   struct Refusal {
-    std::string reason;            // Empty if the last reload succeeded.
-    bool is_about_copies = false;  // A conflict or an unreadable copy, which `config pull` may end.
+    std::string reason;               // Empty if the last reload succeeded.
+    bool is_about_copies = false;     // Whether the refusal ends when no file has an edit left.
     std::vector<ItemEdit> denials{};  // See Restrictions. They wait until this node leads.
   };
   BuiltConfig in_force;

@@ -23,6 +23,7 @@ std::string_view node_of_author(std::string_view author);
 struct ReviewingNode {
   std::string id{};
   bool is_alone = false;  // Whether it has no peer and follows no other site.
+  bool is_follower = false;
 };
 
 struct ItemChange {

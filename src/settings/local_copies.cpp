@@ -15,6 +15,9 @@ namespace {
 
 using CopyState = LocalCopy::State;
 
+// Base::former of a name whose file has moved away. No item has this name.
+constexpr const char* kVacated = "-";
+
 bool is_replaced_whole(ItemKind kind) {
   return kind == ItemKind::value || kind == ItemKind::certificate ||
          kind == ItemKind::private_key || kind == ItemKind::ocsp;
@@ -23,7 +26,8 @@ bool is_replaced_whole(ItemKind kind) {
 // Returns whether the log has content that can be written to this node's file.
 bool can_pull(const LocalCopy& copy, const ConfigHistory& history) {
   const StoredItem* const item = history.item(copy.name);
-  return !copy.is_managed && !copy.path.empty() && item != nullptr && !item->hash.empty();
+  return !copy.is_managed && !copy.inherited && !copy.is_newcomer && !copy.path.empty() &&
+         item != nullptr && !item->hash.empty();
 }
 
 std::string conflict_text(const LocalCopy& copy, const ConfigHistory& history) {
@@ -50,7 +54,7 @@ bool belongs_to_new_certificate(const LocalCopy& copy, const std::vector<LocalCo
   if (kind_of_item(copy.name) != ItemKind::private_key) return false;
   const std::string certificate = copy.name.substr(0, copy.name.find('.')) + ".cert";
   const auto found = std::ranges::find(all, certificate, &LocalCopy::name);
-  return found != all.end() && found->state == CopyState::edited && !found->inherited;
+  return found != all.end() && found->state == CopyState::edited;
 }
 
 // Returns whether the item's newest content came from the other node's own settings. During a
@@ -64,6 +68,22 @@ bool is_from_other_node(const std::string& name, const ConfigHistory& history,
 bool is_default(const LocalCopy& copy) {
   return is_setting(kind_of_item(copy.name)) &&
          hash_of(item_settings(Config())[copy.name]) == copy.hash;
+}
+
+// Returns the first version after `since` in which a node has moved a file to this name, or 0. Such
+// a version creates the item, or gives it the content of another item.
+std::uint64_t first_move_to(const std::string& name, std::uint64_t since,
+                            const ConfigHistory& history) {
+  for (const ItemChange& change : changes_of(history, {name})) {
+    const ConfigVersion* const before = history.find(change.version - 1);
+    if (change.version <= since || before == nullptr) continue;
+    const auto is_source = [&change](const auto& item) {
+      return !change.node.empty() && combined_hash({item.second.hash}) == change.hash;
+    };
+    if (before->find(name) == nullptr || std::ranges::any_of(before->items, is_source))
+      return change.version;
+  }
+  return 0;
 }
 
 // Encodes bytes as a word that is never empty.
@@ -87,11 +107,11 @@ Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
   for (const LocalCopy& copy : reviewed) {
     if (copy.state == CopyState::unreadable) return failure("{}: {}", copy.name, copy.error);
     if (copy.state == CopyState::conflict && !force) return failure(conflict_text(copy, history));
-    const bool is_renewed = belongs_to_new_certificate(copy, reviewed);
-    if (copy.state != CopyState::edited && copy.state != CopyState::conflict && !is_renewed &&
-        !(forces_unused && is_unused(copy, history)))
-      continue;
-    ItemEdit edit{copy.name, copy.inherited && !is_renewed ? copy.inherited : copy.content};
+    const bool is_edited = copy.state == CopyState::edited || copy.state == CopyState::conflict ||
+                           belongs_to_new_certificate(copy, reviewed) ||
+                           (forces_unused && is_unused(copy, history));
+    if (!is_edited && !copy.inherited) continue;
+    ItemEdit edit{copy.name, is_edited ? copy.content : copy.inherited};
     const StoredItem* const item = history.item(copy.name);
     // The log of a standby may be behind, so the primary checks again.
     if (item == nullptr ||
@@ -102,8 +122,28 @@ Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
   return edits;
 }
 
+std::vector<ItemEdit> moves_of(const std::vector<LocalCopy>& reviewed,
+                               const ConfigHistory& history) {
+  std::vector<ItemEdit> moves;
+  for (const LocalCopy& copy : reviewed) {
+    if (!copy.inherited) continue;
+    const ItemBase replaced{hash_of(history.content(copy.name)), history.number()};
+    moves.push_back({copy.name, copy.inherited, replaced});
+  }
+  return moves;
+}
+
+ItemContent active_content(const LocalCopy& reviewed, const ConfigHistory& history) {
+  if (reviewed.is_newcomer) return nullptr;
+  return reviewed.inherited ? reviewed.inherited : history.content(reviewed.name);
+}
+
+bool is_users_or_rules(ItemKind kind) {
+  return kind == ItemKind::users || kind == ItemKind::rules;
+}
+
 bool is_unused(const LocalCopy& reviewed, const ConfigHistory& history) {
-  return reviewed.state == CopyState::outdated && !reviewed.path.empty() &&
+  return reviewed.state == CopyState::outdated && !reviewed.path.empty() && !reviewed.inherited &&
          reviewed.name != kBridgesItem && !can_pull(reviewed, history);
 }
 
@@ -115,38 +155,37 @@ bool needs_pull(const LocalCopy& reviewed, const ConfigHistory& history) {
 LocalCopies::LocalCopies(std::string_view text) {
   for (const std::string_view line : split_lines(text)) {
     std::string name;
-    std::string hash;
-    std::string offered;
-    std::uint64_t first = 0;
-    std::uint64_t last = 0;
-    std::string path = ":";  // Earlier versions did not save it.
+    Base base;
     std::istringstream words{std::string(line)};
-    if (!(words >> name >> first >> last >> hash >> offered)) continue;
-    words >> path;
-    if (const auto decoded = decode_base64(hash.substr(1)))
-      bases_[name] = {*decoded, first, last, decode_base64(offered.substr(1)).value_or(""),
-                      decode_base64(path.substr(1)).value_or("")};
+    if (!(words >> name >> base.first >> base.last >> base.hash >> base.offered)) continue;
+    if (!decode_base64(base.hash.substr(1))) continue;
+    words >> base.path >> base.former >> base.named_in;  // Earlier versions did not save these.
+    for (std::string* const word : {&base.hash, &base.offered, &base.path, &base.former})
+      if (!word->empty()) *word = decode_base64(word->substr(1)).value_or("");
+    bases_[name] = std::move(base);
   }
 }
 
 std::string LocalCopies::to_text() const {
   std::string text;
   for (const auto& [name, base] : bases_)
-    text += fmt::format("{} {} {} {} {} {}\n", name, base.first, base.last, base64_word(base.hash),
-                        base64_word(base.offered), base64_word(base.path));
+    text += fmt::format("{} {} {} {} {} {} {} {}\n", name, base.first, base.last,
+                        base64_word(base.hash), base64_word(base.offered), base64_word(base.path),
+                        base64_word(base.former), base.named_in);
   return text;
 }
 
 void LocalCopies::review(std::vector<LocalCopy>& copies, const ConfigHistory& history,
                          const ReviewingNode& node) {
+  begin_moves(copies, history);
   for (LocalCopy& copy : copies) {
-    copy.state = review(copy, history, node);
-    if (const std::string former = former_name(copy, copies, history); !former.empty())
-      inherit(copy, former, history);
-    const auto base = bases_.find(copy.name);
-    if (base == bases_.end()) continue;
-    copy.base = base->second.hash;
-    if (!copy.path.empty()) base->second.path = copy.path;
+    if (bases_.contains(copy.name)) review_move(copy, bases_[copy.name], history);
+    if (!copy.inherited && !copy.is_newcomer) copy.state = review(copy, copy.name, history, node);
+    if (!bases_.contains(copy.name)) continue;
+    Base& base = bases_[copy.name];
+    copy.base = base.hash;
+    if (!copy.path.empty() && std::exchange(base.path, copy.path).empty())
+      base.named_in = history.number();
   }
   // Token keys that stay in effect without their line keep their issuer and audience too.
   const auto keys = std::ranges::find(copies, item_of_setting("auth.jwt_keys"), &LocalCopy::name);
@@ -159,44 +198,84 @@ void LocalCopies::review(std::vector<LocalCopy>& copies, const ConfigHistory& hi
 
 std::string LocalCopies::former_name(const LocalCopy& copy, const std::vector<LocalCopy>& all,
                                      const ConfigHistory& history) const {
-  if (copy.path.empty() || !copy.content || copy.is_managed || history.newest() == nullptr)
-    return {};
-  const auto changed_in = [&history](const std::string& name) {
-    return history.item(name) == nullptr ? 0 : changes_of(history, {name}).back().version;
-  };
-  const StoredItem* const own = history.item(copy.name);
-  std::string newest = copy.name;
-  for (const auto& [name, item] : history.newest()->items) {
-    const auto named = std::ranges::find(all, name, &LocalCopy::name);
-    if (item.hash.empty() || (named != all.end() && (named->content || own != nullptr))) continue;
-    // Without a saved path, as on a new disk, only its content identifies the file.
-    const auto base = bases_.find(name);
-    const bool is_same_file =
-        base != bases_.end() && !base->second.path.empty()
-            ? base->second.path == copy.path
-            : own == nullptr && named == all.end() && history.last_with(name, copy.hash) != nullptr;
-    if (is_same_file && kind_of_item(name) == kind_of_item(copy.name) &&
-        changed_in(name) > changed_in(newest))
-      newest = name;
+  if (copy.path.empty() || copy.is_managed || history.newest() == nullptr) return {};
+  if (bases_.contains(copy.name) && bases_.at(copy.name).path == copy.path) return {};
+  for (const auto& [name, base] : bases_)
+    if (base.path == copy.path && kind_of_item(name) == kind_of_item(copy.name)) return name;
+  if (!copy.content || history.item(copy.name) != nullptr) return {};
+  // Without a saved path, as on a new disk, only its content identifies the file.
+  std::pair<std::uint64_t, std::string> newest;
+  for (const auto& [name, item] : history.newest()->items)
+    if (kind_of_item(name) == kind_of_item(copy.name) &&
+        (!bases_.contains(name) || bases_.at(name).path.empty()) &&
+        std::ranges::count(all, name, &LocalCopy::name) == 0 &&
+        history.last_with(name, copy.hash) != nullptr)
+      newest = std::max(newest, std::pair(changes_of(history, {name}).back().version, name));
+  return newest.second;
+}
+
+void LocalCopies::begin_moves(const std::vector<LocalCopy>& copies, const ConfigHistory& history) {
+  std::map<std::string, Base> changed;
+  for (const LocalCopy& copy : copies) {
+    const std::string former = former_name(copy, copies, history);
+    if (former.empty()) continue;
+    Base base = bases_.contains(former) ? bases_[former] : Base{.hash = copy.hash};
+    if (base.former.empty()) base.former = former;
+    if (const auto last = bases_.find(copy.name); last != bases_.end()) {
+      base.named_in = std::max(base.named_in, last->second.named_in);
+      // Another file had the name until now, so most changes of the item were about that file.
+      if (!last->second.path.empty()) {
+        std::uint64_t moved = first_move_to(copy.name, base.named_in, history);
+        if (moved == 0) moved = first_move_to(former, base.named_in, history);
+        base.named_in = moved == 0 ? history.number() : moved - 1;
+      }
+    }
+    changed[copy.name] = std::move(base);
+    changed.try_emplace(former, Base{.hash = {}, .former = kVacated, .named_in = history.number()});
   }
-  if (newest == copy.name || (own != nullptr && own->hash == history.item(newest)->hash)) return {};
-  return newest;
+  for (auto& [name, base] : changed) bases_[name] = std::move(base);
+  for (const LocalCopy& copy : copies)
+    if (changed.contains(copy.name)) bases_[copy.name].path = copy.path;
 }
 
-// An edit that is valid for the former item replaces the content as usual.
-void LocalCopies::inherit(LocalCopy& copy, const std::string& former,
-                          const ConfigHistory& history) {
-  copy.state = CopyState::edited;
-  if (review(LocalCopy{former, copy.path, copy.content, copy.hash}, history, {}) ==
-      CopyState::edited)
-    return;
-  copy.inherited = history.content(former);
-  bases_[copy.name] = {.hash = bases_[former].hash, .inherited = history.item(former)->hash};
-}
-
-CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& history,
-                              const ReviewingNode& node) {
+bool LocalCopies::has_arrived(const LocalCopy& copy, const Base& base,
+                              const ConfigHistory& history) const {
+  if (base.former == kVacated)
+    return copy.content && history.last_with(copy.name, copy.hash) != nullptr;
+  const StoredItem* const source = history.item(base.former);
   const StoredItem* const item = history.item(copy.name);
+  if (source == nullptr || source->hash.empty()) return true;
+  if (item == nullptr) return false;
+  const std::uint64_t changed_in = changes_of(history, {copy.name}).back().version;
+  if (item->hash == source->hash || changed_in <= base.named_in) return item->hash == source->hash;
+  // This node may have changed the former item after the other node has moved the file.
+  const bool is_source_taken = bases_.contains(base.former) && !bases_.at(base.former).path.empty();
+  return is_source_taken || changed_in >= changes_of(history, {base.former}).back().version;
+}
+
+void LocalCopies::review_move(LocalCopy& copy, Base& base, const ConfigHistory& history) {
+  if (base.former.empty() || copy.path.empty()) return;
+  if (copy.is_managed || has_arrived(copy, base, history)) {
+    if (std::exchange(base.former, {}) == kVacated) base.hash = copy.hash;
+    base.inherited.clear();
+    base.last = base.named_in = history.number();
+  } else if (base.former == kVacated) {
+    copy.is_newcomer = true;
+    copy.state = copy.content ? CopyState::edited : CopyState::unreadable;
+  } else {
+    copy.state = review(copy, base.former, history, {});
+    copy.inherited = history.content(base.former);
+    base.inherited = history.item(base.former)->hash;
+  }
+}
+
+CopyState LocalCopies::review(const LocalCopy& copy, const std::string& name,
+                              const ConfigHistory& history, const ReviewingNode& node) {
+  const StoredItem* const item = history.item(name);
+  // Users and rules that were never accepted are applied, or deny, before a client connects.
+  if (copy.is_managed && !copy.path.empty() && !node.is_follower && item != nullptr &&
+      item->hash.empty() && is_users_or_rules(kind_of_item(name)))
+    return copy.content ? CopyState::edited : CopyState::unreadable;
   if (!copy.error.empty())
     return copy.is_managed && item != nullptr ? CopyState::managed : CopyState::unreadable;
   const auto [entry, is_new] = bases_.try_emplace(copy.name);
@@ -207,7 +286,7 @@ CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& histor
     return state;
   };
   const auto has_base = [&](const ConfigVersion& version) {
-    const StoredItem* const then = version.find(copy.name);
+    const StoredItem* const then = version.find(name);
     return then != nullptr && then->hash == base.hash;
   };
   // Without bridge.file, the bridges exist only in the log. Unsetting the key does not stop them,
@@ -247,9 +326,9 @@ CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& histor
     return move_base(nullptr, CopyState::outdated);
   if (base.hash == copy.hash) return CopyState::outdated;
   // Either a deployment tool is late, or a person wants this content back. Only the person knows.
-  if (history.last_with(copy.name, copy.hash, since) != nullptr) return CopyState::conflict;
+  if (history.last_with(name, copy.hash, since) != nullptr) return CopyState::conflict;
   // A pull that was killed may have written the offered content, and the edit may contain it.
-  const bool is_unchanged = history.is_unchanged(copy.name, {base.hash, base.last}) &&
+  const bool is_unchanged = history.is_unchanged(name, {base.hash, base.last}) &&
                             (base.offered.empty() || base.offered == item->hash);
   return is_unchanged || is_whole ? CopyState::edited : CopyState::conflict;
 }
@@ -258,6 +337,7 @@ void LocalCopies::note_committed(const std::vector<ItemEdit>& edits, std::uint64
   for (const ItemEdit& edit : edits) {
     Base& base = bases_[edit.name];  // Its offer stays, because a pull may still be running.
     const std::string hash = hash_of(edit.content);
+    if (!std::exchange(base.former, {}).empty()) base.last = base.named_in = version;
     if (std::exchange(base.inherited, {}) == hash && edit.content) continue;  // Not the file's.
     base.hash = hash;
     base.first = base.last = version;

@@ -16,8 +16,9 @@
 // over a command and over this node's earlier value, even without a base. A managed file that
 // differs is left to ManagedCopies. A node that stops naming a file never unsets its item.
 //
-// A listener's items are named after its port. If a file's name changes, the new item inherits the
-// content of the old one, because the file may be outdated.
+// A listener's items are named after its port. If a file's name changes, its base moves with it.
+// Until the log has the move, the file is compared with its former item, and unless it was edited
+// the new item inherits that content, because the file may be outdated.
 // Pure; the owner saves to_text() after each change.
 #pragma once
 
@@ -52,7 +53,9 @@ struct LocalCopy {
   std::string base{};            // The hash of the base; set by review().
   bool is_managed = false;       // Whether config.managed lists the item.
   bool is_variable = false;      // Whether an environment variable gives the setting.
-  ItemContent inherited{};       // If review() sets it, the edit has this instead of `content`.
+  // The active content under the file's former name, until the log has the move; set by review().
+  ItemContent inherited{};
+  bool is_newcomer = false;  // Whether the item still holds a file that has moved to another name.
 };
 std::string_view name_of(LocalCopy::State state);
 
@@ -61,6 +64,9 @@ std::string_view name_of(LocalCopy::State state);
 // If there is no conflict, `force` applies the unused files.
 Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
                                        const ConfigHistory& history, bool force);
+// Returns the edits that give each renamed file its active content under the new name.
+std::vector<ItemEdit> moves_of(const std::vector<LocalCopy>& reviewed,
+                               const ConfigHistory& history);
 
 class LocalCopies {
  public:
@@ -89,21 +95,32 @@ class LocalCopies {
     // The first and the last version that the copy was seen to equal. 0: unknown.
     std::uint64_t first = 0;
     std::uint64_t last = 0;
-    std::string offered{};    // See offer().
-    std::string path{};       // The file that had this name last. Empty: unknown.
-    std::string inherited{};  // The hash of LocalCopy::inherited. Not saved.
+    std::string offered{};       // See offer().
+    std::string path{};          // The file that had this name last. Empty: unknown.
+    std::string inherited{};     // The hash of LocalCopy::inherited. Not saved.
+    std::string former{};        // The file's name in the log while it moves, and otherwise empty.
+    std::uint64_t named_in = 0;  // No version up to this one has the next move to or from here.
   };
 
-  LocalCopy::State review(const LocalCopy& copy, const ConfigHistory& history,
-                          const ReviewingNode& node);
-  // Returns the item that has newer content for this file under a name that is not in `all`, or "".
+  // Compares the copy with the item `name`.
+  LocalCopy::State review(const LocalCopy& copy, const std::string& name,
+                          const ConfigHistory& history, const ReviewingNode& node);
+  // Returns the name that the file had at the last review if that differs, and otherwise "".
   [[nodiscard]] std::string former_name(const LocalCopy& copy, const std::vector<LocalCopy>& all,
                                         const ConfigHistory& history) const;
-  void inherit(LocalCopy& copy, const std::string& former, const ConfigHistory& history);
+  // Moves the base of each renamed file to its new name.
+  void begin_moves(const std::vector<LocalCopy>& copies, const ConfigHistory& history);
+  // Returns whether the log has the file under its new name, usually through the other node.
+  [[nodiscard]] bool has_arrived(const LocalCopy& copy, const Base& base,
+                                 const ConfigHistory& history) const;
+  void review_move(LocalCopy& copy, Base& base, const ConfigHistory& history);
 
   std::map<std::string, Base, std::less<>> bases_;
 };
 
+// Returns the last accepted content of the file or setting, or null if there is none.
+ItemContent active_content(const LocalCopy& reviewed, const ConfigHistory& history);
+bool is_users_or_rules(ItemKind kind);
 // Returns whether the node names an unedited file of users, rules or keys whose item is unset.
 bool is_unused(const LocalCopy& reviewed, const ConfigHistory& history);
 // Returns whether `config pull` would write the file without being told to discard edits.

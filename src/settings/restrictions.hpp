@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace tandemq {
@@ -20,6 +21,9 @@ struct Restrictions {
   void defer_lockout();
 };
 
+// Returns whether `before` has a line, other than a comment, that `after` lacks.
+bool loses_a_line(std::string_view before, std::string_view after);
+
 // `are_valid` returns whether a version with these edits can be built.
 Restrictions restrictions_of(std::vector<LocalCopy> reviewed, const ConfigHistory& history,
                              const std::function<bool(const std::vector<ItemEdit>&)>& are_valid);
@@ -27,6 +31,6 @@ Restrictions restrictions_of(std::vector<LocalCopy> reviewed, const ConfigHistor
 // Returns the problem if the node names users, rules or keys that are not in effect, or if a denial
 // stands in for them. Returns "" otherwise.
 std::string unused_file_problem(const std::vector<LocalCopy>& reviewed,
-                                const ConfigHistory& history);
+                                const ConfigHistory& history, bool is_follower);
 
 }  // namespace tandemq

@@ -118,7 +118,7 @@ TEST_CASE_FIXTURE(Copies, "a node that stops naming a managed file does not unse
   for (int round = 0; round < 2; ++round) {
     history = history.with(history.append({{"acl", nullptr}}, Instant{1}, "", ""));
     CHECK(state_of(nullptr) == Copy::current);
-    CHECK(state_of(strict) == Copy::managed);
+    CHECK(state_of(strict) == Copy::edited);
     commit("acl", "strict");
     CHECK(state_of(strict) == Copy::current);
     CHECK(state_of(nullptr) == Copy::outdated);
