@@ -11,6 +11,7 @@
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "settings/config_history.hpp"
+#include "settings/restrictions.hpp"
 
 #include <filesystem>
 #include <iostream>
@@ -163,20 +164,23 @@ Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
 
 // Removes the certificates, revocation lists and OCSP responses that the broker has since replaced,
 // and prints a note for each. A key and an OCSP response are removed with their certificate.
+// An earlier CA file is removed only if it would bring a CA back, so that trust can be withdrawn.
 Result<std::vector<ItemEdit>> without_replaced_files(const AdminClient& client,
                                                      std::vector<ItemEdit> edits) {
   std::set<std::string> replaced;
   for (const ItemEdit& edit : edits) {
     const ItemKind kind = kind_of_item(edit.name);
     const bool is_certificate = kind == ItemKind::certificate;
-    if (!is_certificate && kind != ItemKind::ocsp && !edit.name.ends_with(".crl")) continue;
+    if (!is_certificate && kind != ItemKind::ocsp && kind != ItemKind::authorities) continue;
     const auto rows = client.ask_rows("config items", Json{{"name", edit.name}});
     if (!rows) return tl::unexpected(rows.error());
     if (rows->empty() || !rows->front().value("set", false)) continue;
     const std::string current = get_payload(rows->front(), "payload").value_or("");
+    const bool is_ca = edit.name.ends_with(".ca");
+    if (is_ca && !loses_a_line(*edit.content, current)) continue;
     const std::string hash = encode_hex(hash_of(edit.content));
     const bool is_old = part_of(rows->front(), "last_version_by_hash").contains(hash) ||
-                        (is_certificate && is_renewal_of(current, *edit.content));
+                        (!is_ca && is_renewal_of(current, *edit.content));
     if (!is_old || current == *edit.content) continue;
     print_note(fmt::format("'{}' is ignored: it has since been replaced. To go back, use '{}'.",
                            edit.name, is_certificate ? "tls set" : "config rollback"));

@@ -37,6 +37,13 @@ std::vector<ChainCertificate> certificates_in(std::string_view pem) {
   return all;
 }
 
+CPtr<X509_CRL, X509_CRL_free> first_crl_in(std::string_view pem) {
+  CPtr<X509_CRL, X509_CRL_free> list(
+      PEM_read_bio_X509_CRL(text_reader(pem).get(), nullptr, nullptr, nullptr));
+  ERR_clear_error();
+  return list;
+}
+
 bool has_signed(X509* authority, X509* certificate) {
   const bool done = X509_check_issued(authority, certificate) == X509_V_OK &&
                     X509_verify(certificate, X509_get0_pubkey(authority)) == 1;
@@ -178,6 +185,10 @@ std::vector<std::string> certificate_names(std::string_view pem) {
 }
 
 bool is_renewal_of(std::string_view pem, std::string_view old_pem) {
+  if (const auto list = first_crl_in(pem), old_list = first_crl_in(old_pem); list && old_list)
+    return X509_CRL_cmp(list.get(), old_list.get()) == 0 &&
+           ASN1_TIME_compare(X509_CRL_get0_lastUpdate(list.get()),
+                             X509_CRL_get0_lastUpdate(old_list.get())) > 0;
   const std::vector<ChainCertificate> chain = certificates_in(pem);
   const std::vector<ChainCertificate> old = certificates_in(old_pem);
   return !chain.empty() && !old.empty() && certificate_names(pem) == certificate_names(old_pem) &&

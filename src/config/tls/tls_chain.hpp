@@ -21,7 +21,7 @@ std::string only_certificates(std::string_view pem);
 std::vector<std::string> certificate_names(std::string_view pem);
 
 // Returns whether the first certificate of `pem` has the same names as that of `old_pem`, and a
-// later start date.
+// later start date. Two revocation lists are compared by their issuer and date of issue.
 bool is_renewal_of(std::string_view pem, std::string_view old_pem);
 
 // The public facts about a server's certificate.
