@@ -2,14 +2,16 @@
 
 import itertools
 import random
+import shutil
 import ssl
 
 import pytest
 
 from support import wire
-from support.certificates import Authority
+from support.certificates import PAST, Authority, openssl
 from support.client import Client
 from support.ctl import ctl_of
+from support.followed import Sites
 from support.logins import scram_line
 from support.pair import as_shipped
 from support.ports import free_port
@@ -150,3 +152,104 @@ def test_a_listener_on_a_lower_port_brings_no_old_certificate_back(daemon, tmp_p
         assert all(path.read_bytes() == content for path, content in files.items())
         for port in ports:
             assert ssl.get_server_certificate(("127.0.0.1", port)) in new.cert.read_text()
+
+
+def listen(node, files):
+    """Restarts the node with a listener for each port in `files`, which gives its password file."""
+    node.options = [word for word in node.options if "0.0.0.0" not in word] + [
+        f"--listener=mqtt://0.0.0.0:{port}?auth.password_file={file}"
+        for port, file in files.items()]
+    node.restart()
+
+
+def test_listeners_keep_their_users_when_they_take_each_others_ports(daemon, tmp_path):
+    ports, first, second = [free_port() for _ in range(3)], tmp_path / "first", tmp_path / "second"
+    first.write_text(passwd("anna", "carl"))
+    second.write_text(passwd("dora"))
+    one = daemon(configure(tmp_path, "false"))
+    listen(one, {ports[0]: first})
+    assert one.ask("passwd delete", user="carl")
+    for left, right in ((1, 0), (0, 1), (1, 2), (2, 1), (0, 2), (1, 0)):
+        listen(one, {ports[left]: first, ports[right]: second})
+        assert [publishers(ports[left]), publishers(ports[right])] == [{"anna"}, {"dora"}]
+
+
+def test_a_conflict_is_reported_by_the_start_that_moves_its_listener(daemon, tmp_path):
+    port, file = free_port(), tmp_path / "users"
+    file.write_text(passwd("anna", "carl"))
+    one = daemon(configure(tmp_path, "false"))
+    listen(one, {free_port(): file})
+    assert one.ask("passwd delete", user="carl")
+    file.write_text(passwd(*USERS))
+    listen(one, {port: file})
+    assert publishers(port) == {"anna"}
+    assert f"{file} was edited, but" in one.text()
+    await_problem(one)
+    ctl_of(one).text("config", "reload", "--force")
+    assert publishers(port) == set(USERS)
+
+
+def test_only_the_removals_of_a_password_file_apply_beside_faulty_rules(daemon, tmp_path):
+    rules = "pattern readwrite #\n"
+    one = daemon(configure(tmp_path, "false", password_file=passwd("anna", "carl"), acl_file=rules))
+    for text, allowed in (("nonsense\n", {"anna"}), (None, {"anna"}), (rules, {"anna", "dora"})):
+        configure(tmp_path, "false", password_file=passwd("anna", "dora"), acl_file=text)
+        one.restart()
+        assert publishers(one.port) == allowed
+
+
+@pytest.mark.parametrize("text", ["nonsense\n", None])
+def test_a_faulty_managed_file_that_was_never_accepted_denies(daemon, tmp_path, text):
+    users = passwd(*USERS)
+    one = daemon(configure(tmp_path, "false", password_file=users))
+    configure(tmp_path, "false", "config.managed = acl", password_file=users, acl_file=text)
+    one.restart()
+    assert publishers(one.port) == set()
+    await_problem(one)
+    (tmp_path / "acl_file").write_text(RULES)
+    wait_until(lambda: not one.problem("config_refused"), "the end of the problem", one.text)
+    assert publishers(one.port) == {"anna"}
+
+
+def test_a_follower_is_told_where_to_apply_its_unused_file(tmp_path):
+    (tmp_path / "acl").write_text(RULES)
+    with Sites(tmp_path, configure(tmp_path, "true"),
+               far=[f"--auth.acl_file={tmp_path}/acl"]) as sites:
+        finding = sites.until(lambda: sites.far.problem("config_refused"), "the problem")
+        assert "the site that this node follows" in finding and "--force" not in finding
+
+
+def test_a_mosquitto_import_sees_the_log_of_a_stopped_broker(daemon, tmp_path):
+    one = daemon(configure(tmp_path, "false"))
+    assert one.ask("acl set", rules=RULES) and one.ask("passwd set", user="anna", password="secret")
+    (tmp_path / "users").write_text(passwd("carl"))
+    (tmp_path / "mosquitto.conf").write_text(f"listener 1884\npassword_file {tmp_path}/users\n")
+    command = ("import", "mosquitto", f"--conf={tmp_path}/mosquitto.conf", "--no-db")
+    running = ctl_of(one).run(*command)
+    one.stop()
+    stopped = ctl_of(one).run(*command, configure(
+        tmp_path / "stopped", "false", f"data.dir = {one.directory}/data"))
+    one.start()
+    assert (stopped.stdout, stopped.stderr) == (running.stdout, running.stderr)
+    assert b"auth.acl_file=" in stopped.stdout
+    assert b"can no longer connect: anna" in stopped.stderr and b"reload --force" in stopped.stderr
+
+
+def test_an_old_export_brings_back_no_authority_and_no_revocation_list(daemon, tmp_path):
+    kept, removed, added = (Authority(tmp_path / name) for name in ("kept", "removed", "added"))
+    server, port, ca = kept.issue("server"), free_port(), tmp_path / "ca.pem"
+    ca.write_text(kept.pem.read_text() + removed.pem.read_text())
+    ctl = ctl_of(daemon(f"--listener=mqtts://0.0.0.0:{port}?cert={server.cert}&key={server.key}"
+                        f"&ca={ca}&crl={kept.crl()}&client_cert=required"))
+    old, new = tmp_path / "old", tmp_path / "new"
+    ctl.text("config", "export", old)
+    shutil.copytree(old, new)
+    # The last content is in the history too, but it only withdraws trust.
+    for trusted in ([kept], [kept, added], [kept]):
+        (new / f"{port}.ca").write_text("".join(one.pem.read_text() for one in trusted))
+        assert f"{port}.ca: " in ctl.text("config", "apply", new)
+    # The history does not have this list, so only its date shows that it is old.
+    openssl("ca", "-config", kept.directory / "ca.cnf", "-gencrl", "-crl_lastupdate", PAST[0],
+            "-out", old / f"{port}.crl")
+    done = ctl.run("config", "apply", old)
+    assert b"unchanged" in done.stdout and done.stderr.count(b"has since been replaced") == 2, done
