@@ -3,8 +3,8 @@
 # that list, and that each file in tests/e2e/long belongs to exactly one part.
 
 LONG_PARTS := sim scaled pair failovers budgets bench bridges kafka sparkplug machines \
-              plant-machines plant-network plant-failures plant-random containers kubernetes \
-              connections arm64 newest fuzz soak
+              plant-machines plant-network plant-failures plant-random access containers \
+              kubernetes connections arm64 newest fuzz soak
 .PHONY: long long-setup $(LONG_PARTS:%=long-%)
 
 # Runs PART, or else all parts in turn. A failed part does not stop the others. With CI set, a
@@ -67,6 +67,8 @@ long-plant-failures:
 	$(call long_tests,keepalived_faults plant_failures)
 long-plant-random:
 	$(STEP) $(PYTEST) -n0 -s --full tests/e2e/packages/test_plant_random.py $(ARGS)
+long-access:
+	$(STEP) $(PYTEST) -n2 --full tests/e2e/packages/test_access_model.py $(ARGS)
 long-containers:
 	$(STEP) $(MAKE) $(UNIT_TESTS)
 	$(call long_tests,docker kubernetes_witness)
