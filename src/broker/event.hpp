@@ -6,6 +6,7 @@
 #include "base/ids.hpp"
 #include "base/shared_text.hpp"
 #include "base/time.hpp"
+#include "broker/clients/transport_login.hpp"
 #include "broker/messages/fast_route.hpp"
 #include "journal/message.hpp"
 #include "mqtt/decode.hpp"
@@ -39,11 +40,14 @@ struct Origin {
   std::uint16_t listener_number = 0;  // The number in ListenerConfig, or 0 without a listener.
   std::chrono::duration<std::uint32_t, std::milli> waited{};  // The time that its setup took.
   Instant opened_at;                                          // Set by the broker.
-  // The user name in the client's certificate, or empty if it has none. Null if this listener does
-  // not take user names from certificates.
-  SharedString certificate_user;
+  TransportLoginRef transport;  // Null without a client certificate or a pre-shared key.
   // Random bytes from the creator of the event, for an assigned client id and the SCRAM nonce.
   std::array<std::uint8_t, 16> entropy{};
+
+  // Returns TransportLogin::user, or null if the client has none.
+  [[nodiscard]] const std::string* certificate_user() const {
+    return transport && transport->user ? &*transport->user : nullptr;
+  }
 };
 static_assert(sizeof(Origin) <= 80, "an idle connection stays within its budget");
 

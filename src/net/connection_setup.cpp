@@ -160,7 +160,7 @@ void ConnectionSetup::on_header(ClientSocket& socket, const ProxyHeader& header)
   if (header.from != ProxyHeader::From::proxy) origin.loopback = origin.loopback && header.loopback;
   if (header.from == ProxyHeader::From::client) origin.address = header.address;
   if (client.proxy == ProxyUse::address_and_user && header.certificate_user)
-    origin.certificate_user = share_string(*header.certificate_user);
+    origin.transport = certified_user(*header.certificate_user);
   std::string().swap(client.bytes);
   end_header(socket);
 }
@@ -229,10 +229,11 @@ bool ConnectionSetup::advance_handshake(ClientSocket& socket, bool has_ended) {
   handshakes_.remove(socket.id);
   client.began_at = SetupClock::now();
   callbacks_.count(tls.resumed() ? NetEvent::tls_resumed : NetEvent::tls_full);
-  // A user name from the proxy takes precedence.
-  SharedString& user = client.origin->certificate_user;
-  if (auto certified = user ? std::nullopt : tls.certificate_user())
-    user = share_string(std::move(*certified));
+  if (const auto login = tls.login()) {
+    // A user name from the proxy takes precedence.
+    if (const std::string* const user = client.origin->certificate_user()) login->user = *user;
+    client.origin->transport = login;
+  }
   end_handshake(socket);
   return tls.holds_input();
 }

@@ -196,6 +196,9 @@ void Node::set_up_broker(BrokerContext& context) {
   context.telemetry.notes = std::move(data_.notes);
   // Token logins may precede the first periodic check.
   context.logins.clock_ahead = clock_.ahead();
+  context.logins.accepts_transport = [this](std::uint16_t listener, const TransportLogin& login) {
+    return certificates_.accepts(listener, login);
+  };
   context.logins.hashes.checks_max = server_->password_checks_max();
   context.logins.remote.checks_max = HttpLogins::kAtOnce;
   context.telemetry.sys.traffic = [this] { return server_->traffic(); };

@@ -117,7 +117,7 @@ class Pair {
     std::array<int, 2> ends{};
     require(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0, "no socket");
     auto origin = std::make_unique<Origin>();
-    if (!user.empty()) origin->certificate_user = share_string(user);
+    if (!user.empty()) origin->transport = certified_user(user);
     hub_.offer(ends[0], std::move(origin));
     return ends[1];
   }

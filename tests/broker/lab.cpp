@@ -74,8 +74,8 @@ void Client::send(mqtt::Packet packet) {
   const auto* connect = std::get_if<mqtt::Connect>(&packet);
   if (connect != nullptr && connect->user_name && lab_.access_->passwords(0) == nullptr)
     if (Connection* one = lab_.context().clients.connections.find(id_);
-        one && !one->origin->certificate_user)
-      one->origin->certificate_user = share_string(*connect->user_name);
+        one && !one->origin->certificate_user())
+      one->origin->transport = certified_user(*connect->user_name);
   lab_.step(Received{id_, std::move(packet)});
 }
 

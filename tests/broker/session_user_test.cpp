@@ -14,7 +14,7 @@ namespace {
 // Connects as a user whose certificate says so; empty: an anonymous client.
 Client& connect_as(Lab& lab, const std::string& user, mqtt::Connect packet) {
   Origin origin;
-  if (!user.empty()) origin.certificate_user = share_string(user);
+  if (!user.empty()) origin.transport = certified_user(user);
   Client& client = lab.open(std::move(origin));
   client.send(std::move(packet));
   return client;

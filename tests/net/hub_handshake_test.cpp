@@ -90,7 +90,7 @@ TEST_CASE("what is said over TLS is what would be said without") {
     auto peer = enter(loop, lab.context(), settings);
     const ConnectionId id = loop.last<Opened>().connection;
     CHECK(loop.ends.size() == 1);
-    CHECK_FALSE(loop.last<Opened>().origin->certificate_user);
+    CHECK_FALSE(loop.last<Opened>().origin->certificate_user());
     peer->send(bytes_of(mqtt::Ping{}) + bytes_of(mqtt::Ping{}).substr(0, 1));
     peer->send(bytes_of(mqtt::Ping{}).substr(1));
     REQUIRE(loop.run_until([&] { return loop.count<Received>() == 2; }));
@@ -240,18 +240,18 @@ TEST_CASE("a client is whom its certificate names") {
   lab.listener.tls->client_cert = ClientCertificate::optional;
   Loopback loop;
   auto alice = enter(loop, lab.context(), lab.client("alice"));
-  CHECK(*loop.last<Opened>().origin->certificate_user == "alice");
+  CHECK(*loop.last<Opened>().origin->certificate_user() == "alice");
   auto nobody = enter(loop, lab.context(), lab.settings);
-  CHECK_FALSE(loop.last<Opened>().origin->certificate_user);
+  CHECK_FALSE(loop.last<Opened>().origin->certificate_user());
   lab.listener.tls->user_from = UserFrom::none;
   auto again = enter(loop, lab.context(), lab.client("alice"));
-  CHECK_FALSE(loop.last<Opened>().origin->certificate_user);
+  CHECK_FALSE(loop.last<Opened>().origin->certificate_user());
   lab.listener.tls->user_from = UserFrom::fingerprint;
   auto marked = enter(loop, lab.context(), lab.client("alice"));
-  CHECK(loop.last<Opened>().origin->certificate_user->size() == 64);
+  CHECK(loop.last<Opened>().origin->certificate_user()->size() == 64);
   lab.listener.tls->user_from = UserFrom::san;
   auto nameless = enter(loop, lab.context(), lab.client("alice"));
-  CHECK(*loop.last<Opened>().origin->certificate_user == "");
+  CHECK(*loop.last<Opened>().origin->certificate_user() == "");
 }
 
 TEST_CASE("who shows no certificate, or one of another authority, stays outside") {
@@ -284,7 +284,7 @@ TEST_CASE("a session is resumed where the secret is the same, and goes with its 
       auto peer = enter(loop, context, alice, session);
       loop.put_out(loop.last<Opened>().connection, answer_to_ping());
       REQUIRE(loop.run_until([&] { return peer->read() && !peer->received.empty(); }));
-      CHECK(*loop.last<Opened>().origin->certificate_user == "alice");
+      CHECK(*loop.last<Opened>().origin->certificate_user() == "alice");
       return peer;
     };
     const auto session = visit(lab.context(), nullptr)->session();
@@ -304,7 +304,7 @@ TEST_CASE("a ticket of a listener that asks no certificate opens none that does"
   lab.listener.tls->client_cert = ClientCertificate::required;
   auto again = enter(loop, lab.context(), lab.client("alice"), peer->session());
   CHECK_FALSE(again->resumed());
-  CHECK(*loop.last<Opened>().origin->certificate_user == "alice");
+  CHECK(*loop.last<Opened>().origin->certificate_user() == "alice");
 }
 
 }  // namespace tandemq

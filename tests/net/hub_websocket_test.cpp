@@ -289,7 +289,7 @@ TEST_CASE("WebSocket over TLS is WebSocket, with the user of the certificate") {
   REQUIRE(loop.run_until([&] { return peer.shake(); }));
   peer.send(upgrade_request() + binary(ping()));
   REQUIRE(loop.run_until([&] { return loop.count<Received>() == 1; }));
-  CHECK(*loop.last<Opened>().origin->certificate_user == "alice");
+  CHECK(*loop.last<Opened>().origin->certificate_user() == "alice");
   const std::string payload(3'000'000, 'p');
   const ConnectionId id = loop.last<Opened>().connection;
   loop.deliver(id, QoS::at_least_once, "big", payload);

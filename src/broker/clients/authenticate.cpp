@@ -55,7 +55,7 @@ void continue_exchange(Step& step, Connection& connection, const mqtt::Propertie
     // [MQTT-4.12.1-1]: re-authentication cannot change the user of the session.
     if (!connecting && reply.user != connection.user_name)
       return refuse(step, connection, ReasonCode::not_authorized, "another user's credentials");
-    const auto& certified = connection.origin->certificate_user;
+    const std::string* const certified = connection.origin->certificate_user();
     if (certified && reply.user != *certified)
       return refuse(step, connection, ReasonCode::bad_user_name_or_password,
                     "the user name is not the one of the client's certificate");

@@ -258,6 +258,8 @@ void connect(Step& step, Connection& connection, mqtt::Connect packet) {
 }
 
 void accept(Step& step, Connection& connection, std::string_view data) {
+  if (is_transport_revoked(step, connection))
+    return refuse(step, connection, ReasonCode::not_authorized, kLoginRevoked);
   std::unique_ptr<mqtt::Connect> packet = std::move(connection.connect);
   mqtt::Connack connack;
   if (connection.is_v5()) connack.properties = connack_properties(step, connection, *packet, data);

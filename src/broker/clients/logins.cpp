@@ -88,7 +88,7 @@ Login decide(const Step& step, const Connection& connection) {
   request.client_id = connection.client_id;
   request.user_name = packet.user_name;
   request.password = packet.password;
-  if (const auto& certified = connection.origin->certificate_user)
+  if (const std::string* const certified = connection.origin->certificate_user())
     request.certificate_user = *certified;
   request.listener_is_loopback = connection.origin->loopback;
   request.now = step.now - step.context.logins.clock_ahead;
@@ -358,7 +358,14 @@ void login_checked(Step& step, PasswordChecked&& checked) {
   begin_checks(step);
 }
 
+bool is_transport_revoked(const Step& step, const Connection& connection) {
+  const Origin& origin = *connection.origin;
+  const auto& accepts = step.context.logins.accepts_transport;
+  return origin.transport && accepts && !accepts(origin.listener_number, *origin.transport);
+}
+
 bool is_login_revoked(const Step& step, const Connection& connection) {
+  if (is_transport_revoked(step, connection)) return true;
   return !step.context.policy.access->accepts(connection.credential, connection.user_name,
                                               connection.origin->listener_number,
                                               connection.origin->loopback);

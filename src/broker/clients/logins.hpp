@@ -12,6 +12,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +26,7 @@ class Step;
 struct Connection;
 struct Due;
 struct PasswordChecked;
+struct TransportLogin;
 
 inline constexpr std::string_view kLoginRevoked = "its login is no longer valid";
 
@@ -84,6 +86,8 @@ struct Logins {
   LoginThrottle throttle;
   RepeatedLogins repeated;
   Milliseconds clock_ahead{};  // Step::now minus the wall clock, by which tokens expire.
+  // The check whether a listener still accepts a certificate or a key. The owner may set it.
+  std::function<bool(std::uint16_t listener, const TransportLogin&)> accepts_transport;
 
   // Removes a closed connection from all queues.
   void remove(ConnectionId connection);
@@ -100,6 +104,9 @@ void log_in(Step& step, Connection& connection);
 void login_checked(Step& step, PasswordChecked&& checked);
 // Returns whether the rules have changed so that they no longer grant the connection's login.
 bool is_login_revoked(const Step& step, const Connection& connection);
+// Returns whether the connection's certificate or pre-shared key has been revoked since its TCP
+// connection was accepted.
+bool is_transport_revoked(const Step& step, const Connection& connection);
 // Tries a login again that could not be checked earlier. Called by its timer.
 void retry_login(Step& step, Connection& connection);
 // Refuses a login that has waited too long for its check, or sets the timer again.

@@ -60,6 +60,12 @@ std::shared_ptr<SSL_CTX> Certificates::admin() const {
   return {contexts_.back(), contexts_.back()->native()};
 }
 
+bool Certificates::accepts(std::uint16_t listener, const TransportLogin& login) const {
+  const std::size_t index = listener - std::size_t{1};
+  const bool has_tls = index < contexts_.size() && contexts_[index];
+  return !has_tls || contexts_[index]->trust().still_accepts(login);
+}
+
 std::vector<std::string> Certificates::warnings() const {
   std::vector<std::string> warnings;
   for (const auto& context : contexts_)

@@ -31,6 +31,8 @@ class Certificates {
   }
   // Returns the context of admin.http, or null if it does not use TLS.
   [[nodiscard]] std::shared_ptr<SSL_CTX> admin() const;
+  // Returns whether the current files of the listener with this number still accept the login.
+  [[nodiscard]] bool accepts(std::uint16_t listener, const TransportLogin& login) const;
   [[nodiscard]] bool any() const { return keys_ != nullptr; }
   [[nodiscard]] std::vector<std::string> warnings() const;
   [[nodiscard]] std::vector<Json> rows() const;

@@ -1,6 +1,5 @@
 #include "net/tls/tls_context.hpp"
 
-#include "base/c_ptr.hpp"
 #include "config/tls/tls_files.hpp"
 #include "net/tls/certificate_user.hpp"
 
@@ -11,7 +10,6 @@
 #include <utility>
 
 #include <openssl/core_names.h>
-#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/params.h>
 #include <openssl/rand.h>
@@ -213,22 +211,11 @@ int TlsContext::Callbacks::check_ticket(SSL* connection, SSL_SESSION* session, c
   X509* const certificate = SSL_SESSION_get0_peer(session);
   const bool missing =
       certificate == nullptr && self.client_certificate_ == ClientCertificate::required;
-  const bool stale = certificate != nullptr && !self.still_trusts(certificate);
+  const bool stale = certificate != nullptr && (self.client_certificate_ == ClientCertificate::none || !self.trust_.may_resume(certificate));
   if (missing || stale) return SSL_TICKET_RETURN_IGNORE_RENEW;
   const bool renews =
       status == SSL_TICKET_SUCCESS_RENEW || SSL_version(connection) > TLS1_2_VERSION;
   return renews ? SSL_TICKET_RETURN_USE_RENEW : SSL_TICKET_RETURN_USE;
-}
-
-bool TlsContext::still_trusts(X509* certificate) const {
-  if (client_certificate_ == ClientCertificate::none) return false;
-  const CPtr<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
-  const bool good = X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(native()), certificate,
-                                        nullptr) == 1 &&
-                    X509_STORE_CTX_set_default(check.get(), "ssl_client") == 1 &&
-                    X509_verify_cert(check.get()) == 1;
-  ERR_clear_error();
-  return good;
 }
 
 }  // namespace tandemq

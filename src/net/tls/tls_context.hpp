@@ -7,6 +7,7 @@
 #include "base/result.hpp"
 #include "config/listeners/listener_config.hpp"
 #include "config/tls/listener_tls.hpp"
+#include "net/tls/client_trust.hpp"
 #include "net/tls/ticket_keys.hpp"
 
 #include <cstdint>
@@ -30,10 +31,11 @@ class TlsContext {
 
   [[nodiscard]] SSL_CTX* native() const { return files_.context.get(); }
   [[nodiscard]] const ListenerContext& files() const { return files_; }
+  [[nodiscard]] const ClientTrust& trust() const { return trust_; }
   // Returns the PSK identity of a completed handshake, or nothing if it used no pre-shared key.
   [[nodiscard]] static std::optional<std::string> identity_of(const SSL* connection);
   // Returns the user that the client's certificate or pre-shared key names in a completed
-  // handshake, if any. See Origin::certificate_user.
+  // handshake, if any. See TransportLogin::user.
   [[nodiscard]] std::optional<std::string> user_of(const SSL* connection) const;
 
  private:
@@ -44,9 +46,9 @@ class TlsContext {
   void prepare(const std::string_view& protocol);
 
   struct Callbacks;  // The functions that OpenSSL calls.
-  [[nodiscard]] bool still_trusts(X509* certificate) const;
 
   ListenerContext files_;
+  ClientTrust trust_{files_};
   const ClientCertificate client_certificate_;
   const UserFrom user_from_;
   const std::shared_ptr<const TicketKeys> keys_;

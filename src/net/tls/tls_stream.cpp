@@ -198,8 +198,10 @@ TlsStream::Step TlsStream::handshake() {
   }
 }
 
-std::optional<std::string> TlsStream::certificate_user() const {
-  return context_->user_of(ssl_.get());
+boost::intrusive_ptr<TransportLogin> TlsStream::login() const {
+  auto login = context_->trust().login_of(ssl_.get(), TlsContext::identity_of(ssl_.get()));
+  if (login) login->user = context_->user_of(ssl_.get());
+  return login;
 }
 
 bool TlsStream::was_silent() const {

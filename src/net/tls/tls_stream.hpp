@@ -13,7 +13,6 @@
 
 #include <array>
 #include <memory>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -46,9 +45,9 @@ class TlsStream {
   [[nodiscard]] HandshakeFailed::Kind failed_because() const { return failed_because_; }
   // Returns whether the client never began a handshake, as when a load balancer probes the port.
   [[nodiscard]] bool was_silent() const;
-  // Returns the user that the client's certificate or pre-shared key names, if any. The handshake
-  // must be complete.
-  [[nodiscard]] std::optional<std::string> certificate_user() const;
+  // Returns what the client has proven with a certificate or a pre-shared key, or null. The
+  // handshake must be complete.
+  [[nodiscard]] boost::intrusive_ptr<TransportLogin> login() const;
   void give_up();  // Marks the stream as failed, without sending an alert.
 
   // Reads once without blocking, and decrypts into `buffer`. A size of 0 without `ended` means that

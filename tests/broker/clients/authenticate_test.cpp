@@ -159,7 +159,7 @@ TEST_CASE("AUTH names the user of the certificate, or the client is refused") {
   for (const auto& [certified, answer] :
        {std::pair("ann", "CONNACK"), std::pair("bob", "CONNACK 0x86")}) {
     Origin origin;
-    origin.certificate_user = share_string(certified);
+    origin.transport = certified_user(certified);
     Client& client = lab.open(std::move(origin));
     client.send(first());
     const auto challenge = client.take<mqtt::Auth>();

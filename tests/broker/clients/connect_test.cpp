@@ -330,7 +330,7 @@ TEST_CASE("a client is the user of its certificate, whatever user name it sends"
         Row{"", nullptr, ReasonCode::not_authorized}}) {
     CAPTURE(row.certified);
     Origin origin;
-    origin.certificate_user = share_string(row.certified);
+    origin.transport = certified_user(row.certified);
     Client& client = lab.open(std::move(origin));
     mqtt::Connect packet = v5("c", 100);
     if (row.user != nullptr) packet.user_name = row.user;

@@ -24,7 +24,7 @@ mqtt::Publish stamped(mqtt::Publish packet, std::string_view via) {
 Client& connect_as(Lab& lab, const std::string& user, mqtt::Connect connect) {
   Origin origin;
   origin.address = "127.0.0.1:5000";
-  if (!user.empty()) origin.certificate_user = share_string(user);
+  if (!user.empty()) origin.transport = certified_user(user);
   Client& client = lab.open(origin);
   client.send(std::move(connect));
   client.connack = client.take<mqtt::Connack>();

@@ -1,0 +1,56 @@
+// ClientTrust decides whether a listener's CAs, revocation lists and pre-shared keys admit a
+// client: in a handshake, for a session ticket, and again for an open connection after the files
+// have changed. Owned by a TlsContext; any thread, except for still_accepts().
+#pragma once
+
+#include "broker/clients/transport_login.hpp"
+#include "config/tls/listener_tls.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <openssl/types.h>
+
+namespace tandemq {
+
+class ClientTrust {
+ public:
+  // Takes over the verification of client certificates in `files`, which must outlive this object.
+  explicit ClientTrust(const ListenerContext& files);
+  ClientTrust(const ClientTrust&) = delete;
+  ClientTrust& operator=(const ClientTrust&) = delete;
+
+  // Returns whether the certificate in a session ticket would pass a full handshake now.
+  [[nodiscard]] bool may_resume(X509* certificate) const;
+  // Returns the proof of a completed handshake, without its user. `identity` is that of its
+  // pre-shared key. Returns null if the client has shown neither a key nor a certificate.
+  [[nodiscard]] boost::intrusive_ptr<TransportLogin> login_of(
+      const SSL* connection, const std::optional<std::string>& identity) const;
+  // Returns whether these files accept a login that earlier files of the listener have granted.
+  // Only a decision revokes it: an expired file or a missing revocation list does not. Checks
+  // signatures once per chain of CAs, not once per client. Core thread.
+  [[nodiscard]] bool still_accepts(const TransportLogin& login) const;
+
+ private:
+  struct Proof;
+  using Lists = std::vector<X509_CRL*>;
+
+  [[nodiscard]] bool verify(X509_STORE_CTX* check) const;
+  [[nodiscard]] bool has_revoked_authority(X509_STORE_CTX* check) const;
+  // Returns the revocation lists of the client's CA, or nothing if that CA is not trusted.
+  [[nodiscard]] std::optional<Lists> lists_of_issuer(const Proof& proof) const;
+  // Returns the SHA-256 of the identity's pre-shared key, or an empty text if it has none.
+  [[nodiscard]] std::string key_digest(const std::string& identity) const;
+
+  const ListenerContext& files_;
+  X509_STORE* const store_;
+  const std::uint64_t number_;  // A number that no other ClientTrust of this process has.
+  Lists lists_;                 // All revocation lists; `store_` owns them.
+  // The results of lists_of_issuer(), by Proof::digest.
+  mutable std::map<std::string, std::optional<Lists>> issuers_;
+};
+
+}  // namespace tandemq
