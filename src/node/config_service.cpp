@@ -407,8 +407,7 @@ Result<ConfigService::Outcome> ConfigService::send_to_primary(const std::vector<
   if (!rows)
     return failure("Only the primary changes {}. {}", edits.front().name, rows.error().text);
   if (rows->empty()) return failure("The primary's response is empty.");
-  return Outcome{{text_of(rows->back(), "change")},
-                 rows->back().value("version", std::uint64_t{0})};
+  return Outcome{outcome_lines(*rows), rows->back().value("version", std::uint64_t{0})};
 }
 
 // Swaps in `built`. If `recorded` is set, its version enters the log in the same step, and the call
