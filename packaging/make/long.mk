@@ -40,7 +40,7 @@ long-sim:
 long-scaled:
 	$(STEP) $(PYTEST) tests/e2e --full -m scaled $(ARGS)
 long-pair:
-	$(call long_tests,lost_site relay_load two_pairs verdict_table)
+	$(call long_tests,lost_site relay_load revocation_table two_pairs verdict_table)
 long-failovers:
 	$(STEP) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
 long-budgets:

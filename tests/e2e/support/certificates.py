@@ -43,7 +43,8 @@ class Certificate:
 class Authority:
     """Signs certificates in a directory of its own, and revokes them."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, parent=None, dates=None):
+        """With a `parent`, this is an intermediate CA; `dates` are its begin and its end."""
         directory.mkdir(parents=True)
         self.directory = directory
         self.pem = directory / "ca.pem"
@@ -51,7 +52,12 @@ class Authority:
                            ("serial", "01\n"), ("crlnumber", "01\n"),
                            ("ca.cnf", CONFIG.format(directory=directory))):
             (directory / name).write_text(text)
-        self._request("ca", f"/CN={directory.name}", self.pem, "-x509", "-days", 2)
+        self.certificate = Certificate(self.pem, directory / "ca.key")
+        if not parent:
+            self._request("ca", f"/CN={directory.name}", self.pem, "-x509", "-days", 2)
+            return
+        self._request("ca", f"/CN={directory.name}", directory / "ca.csr")
+        parent.sign(directory / "ca.csr", self.pem, "basicConstraints = critical,CA:TRUE", dates)
 
     def _request(self, name, subject, out, *words, key="ec"):
         kind = {"ec": ("ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"), "rsa": ("rsa:2048",)}
@@ -65,11 +71,15 @@ class Authority:
         """A certificate for `name`; `dates` are its begin and its end."""
         cert, request = self.directory / f"{name}.pem", self.directory / f"{name}.csr"
         self._request(name, subject or f"/CN={name}", request, key=key)
-        extensions = self.directory / f"{name}.ext"
-        extensions.write_text(f"subjectAltName = {san}\n" if san else "basicConstraints = CA:FALSE")
+        extension = f"subjectAltName = {san}\n" if san else "basicConstraints = CA:FALSE"
+        self.sign(request, cert, extension, dates)
+        return Certificate(cert, self.directory / f"{name}.key")
+
+    def sign(self, request, cert, extension, dates):
+        extensions = request.with_suffix(".ext")
+        extensions.write_text(extension)
         times = ("-startdate", dates[0], "-enddate", dates[1]) if dates else ()
         self._ca("-in", request, "-out", cert, "-notext", "-extfile", extensions, *times)
-        return Certificate(cert, self.directory / f"{name}.key")
 
     def revoke(self, certificate):
         self._ca("-revoke", certificate.cert)
@@ -84,8 +94,9 @@ class Authority:
                 "-respout", answer, "-nmin", minutes)
         return answer
 
-    def crl(self):
-        """Creates the current certificate revocation list."""
+    def crl(self, dates=None):
+        """Creates the current certificate revocation list; `dates` are its begin and its end."""
         path = self.directory / "crl.pem"
-        self._ca("-gencrl", "-out", path)
+        times = ("-crl_lastupdate", dates[0], "-crl_nextupdate", dates[1]) if dates else ()
+        self._ca("-gencrl", "-out", path, *times)
         return path

@@ -109,8 +109,9 @@ class Framed:
 
 
 class WsClient(Client):
-    def __init__(self, port, version=wire.V5, path="/mqtt", protocol="mqtt", more=(), tls=None):
-        super().__init__(port, version)
+    def __init__(self, port, version=wire.V5, path="/mqtt", protocol="mqtt", more=(), tls=None,
+                 host="127.0.0.1"):
+        super().__init__(port, version, host)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_hostname="localhost")
         key = base64.b64encode(os.urandom(16))

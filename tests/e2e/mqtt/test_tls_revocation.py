@@ -1,0 +1,59 @@
+"""Which edit of a TLS file disconnects which client. long/test_revocation_table.py has a pair."""
+
+import contextlib
+
+import pytest
+
+from support import wire
+from support.client import Client
+from support.ctl import ctl_of
+from support.ports import free_port
+from support.revocations import REVOKED, TlsLogins, accepted_logins, logged_in
+
+
+@pytest.fixture(scope="module")
+def tls(tmp_path_factory):
+    return TlsLogins(tmp_path_factory.mktemp("pki"), "127.0.0.1", [free_port() for _ in range(3)])
+
+
+@pytest.fixture
+def ctl(daemon, tls, tmp_path):
+    tls.session = None  # Each daemon has its own ticket keys.
+    for name, text in tls.files.items():
+        (tmp_path / name).write_text(text)
+    return ctl_of(daemon(*(f"--listener={url}" for url in tls.listeners("127.0.0.1", tmp_path))))
+
+
+def test_an_edit_ends_exactly_the_logins_that_it_revokes(ctl, tls, tmp_path):
+    logins = tls.logins()
+    with contextlib.ExitStack() as stack:
+        clients = {}
+        for change, (name, text, revoked) in tls.edits.items():
+            for login in logins.keys() - clients.keys():
+                clients[login] = stack.enter_context(logins[login]())
+            (tmp_path / name).write_text(text)
+            output = ctl.text("tls", "reload")
+            assert (f"disconnected: {len(revoked)}" in output) == bool(revoked), (change, output)
+            for login in revoked:
+                clients.pop(login).expect(wire.DISCONNECT, reason=REVOKED)
+            for client in clients.values():
+                client.ping()
+            assert accepted_logins(logins) == logins.keys() - revoked, change
+            (tmp_path / name).write_text(tls.files[name])
+            assert "disconnected" not in ctl.text("tls", "reload")
+
+
+def test_a_rotation_keeps_connections_but_no_login_in_progress(ctl, tls, tmp_path):
+    ctl.text("config", "set", "auth.keep_connections", "true")
+    before_handshake, before_connect = Client(tls.ports[0]), tls.handshake("cert")
+    innocent = tls.handshake("other cert")
+    with logged_in(tls.handshake("cert")) as connected:
+        (tmp_path / "crl").write_text(tls.edits["CRL: the device"][1])
+        assert "kept by auth.keep_connections: 1" in ctl.text("tls", "reload")
+        before_handshake.socket = tls.contexts["cert"].wrap_socket(before_handshake.socket,
+                                                                   server_hostname="localhost")
+        assert not logged_in(before_handshake) and not logged_in(before_connect)
+        with logged_in(innocent):
+            connected.ping()
+            assert "disconnected: 1" in ctl.text("config", "set", "auth.keep_connections", "false")
+        connected.expect(wire.DISCONNECT, reason=REVOKED)
