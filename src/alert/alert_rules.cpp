@@ -24,7 +24,8 @@ constexpr std::array kUrgentProblems = {
     ProblemKind::disk_full,           ProblemKind::store_damaged,     ProblemKind::disk_stalled,
     ProblemKind::certificate_expired, ProblemKind::two_primary_sites, ProblemKind::unreachable,
     ProblemKind::possible_loss,       ProblemKind::unclean_start,     ProblemKind::port_blocked,
-    ProblemKind::vip_conflict,        ProblemKind::set_aside,         ProblemKind::deleted_user};
+    ProblemKind::vip_conflict,        ProblemKind::set_aside,         ProblemKind::deleted_user,
+    ProblemKind::tls_file_expired};
 constexpr std::size_t kClientsNamed = 5;
 
 bool is_about_machine(ProblemKind kind) {

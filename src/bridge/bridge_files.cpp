@@ -99,9 +99,19 @@ Result<BridgeFiles> read_bridge_files(const BridgeSettings& settings,
   }
   if (own != nullptr) {
     files.certificate_error = certificate_date_error(own);
-    files.certificate_expires_at_s = expiry_s(own);
+    files.lifetime = lifetime_of(own);
   }
   return files;
+}
+
+void add_bridge_expiries(Expiries& all, const BridgeSettings& settings) {
+  const std::string bridge = fmt::format("bridge '{}'", settings.name);
+  for (const BridgeAddress& address : settings.addresses) {
+    if (!address.tls) continue;
+    const ClientTlsFiles files = tls_files_of(settings, address);
+    add_expiries(all, Expiry::Kind::own, bridge + " cert", files.cert, files.contents);
+    add_expiries(all, Expiry::Kind::remote_ca, bridge + " ca", files.ca, files.contents);
+  }
 }
 
 }  // namespace tandemq

@@ -90,6 +90,7 @@ struct HandshakeFailed {
     no_websocket,        // The client sends plain MQTT to a WebSocket port.
     server_certificate,  // The client does not accept our certificate.
     client_certificate,  // The client's certificate is missing or invalid.
+    unverifiable,        // The listener's CA or revocation list is not valid.
     tls_mismatch,        // There is no common TLS version or cipher.
     other,
   };

@@ -22,6 +22,8 @@ ClientReport report_client(const BrokerContext& context, const Session& session,
   report.protocol = mqtt::version_name(connection.version);
   report.connected_at = connection.origin->opened_at;
   report.received_at = connection.received_at;
+  if (const TransportLoginRef& login = connection.origin->transport)
+    report.certificate_expires_at = login->lifetime.until + context.logins.clock_ahead;
   report.keep_alive_s = connection.keep_alive_s;
   report.session_expiry_s = connection.session_expiry_s;
   report.blocked = connection.blocked;

@@ -88,6 +88,7 @@ struct ClientReport {
   std::string_view protocol;  // "3.1", "3.1.1" or "5.0"
   Instant connected_at;
   Instant received_at;  // The time of the client's last packet.
+  Instant certificate_expires_at = Instant::never();
   std::uint16_t keep_alive_s = 0;
   std::uint32_t session_expiry_s = 0;
   bool blocked = false;  // Whether it waits for room in the queue of another client.

@@ -5,6 +5,7 @@
 #include "base/format.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
+#include "broker/telemetry/problem_notes.hpp"
 #include "config/options/options.hpp"
 #include "diagnostics/inspect.hpp"
 #include "topic/name.hpp"
@@ -223,6 +224,7 @@ std::size_t ProblemWatch::poll(BrokerContext& context, Instant now) {
   std::size_t work = check_drops(context, blocked, now);
   work += check_queues(context, blocked, now);
   check_unacknowledged(context, now);
+  check_device_certificates(context, now);
   work += check_near_misses(context, now);
   sinks_.poll(context, now);
   sparkplug_.poll(context, now);
@@ -340,6 +342,22 @@ void ProblemWatch::check_unacknowledged(BrokerContext& context, Instant now) {
     const std::string count = std::to_string(session->outgoing.size());
     context.telemetry.notes.problems.record(
         {ProblemKind::unacknowledged, session->client_id, {}, since, count, 0}, now);
+  }
+}
+
+// Adds no row to a full table, because a fleet that expires together would fill the log forever.
+void ProblemWatch::check_device_certificates(BrokerContext& context, Instant now) {
+  const Problems& problems = context.telemetry.notes.problems;
+  std::size_t rows = problems.open(ProblemKind::device_certificate).size();
+  const std::size_t end = context.state.session_slots();
+  if (next_certificate_ >= end) next_certificate_ = 0;
+  for (std::size_t visits = 0; visits < kSessionsMax && next_certificate_ < end; ++visits) {
+    const Connection* const connection =
+        context.clients.connections.of(static_cast<SessionId>(next_certificate_++));
+    if (connection == nullptr || !connection->origin->transport) continue;
+    const bool is_new = !problems.is_open(ProblemKind::device_certificate, connection->client_id);
+    if (is_new && rows >= Problems::kRowsMax) continue;
+    if (note_device_certificate(context, *connection, now) && is_new) ++rows;
   }
 }
 

@@ -55,6 +55,7 @@ class ProblemWatch {
   std::size_t check_queues(BrokerContext& context, BlockedPublishers& blocked, Instant now);
   std::size_t check_drops(BrokerContext& context, BlockedPublishers& blocked, Instant now);
   void check_unacknowledged(BrokerContext& context, Instant now);
+  void check_device_certificates(BrokerContext& context, Instant now);
   std::size_t check_near_misses(BrokerContext& context, Instant now);
 
   std::uint64_t next_drop_ = 1;  // The sequence number of the next drop to check.
@@ -64,8 +65,9 @@ class ProblemWatch {
   };
   std::map<SessionId, OldestInflight> oldest_inflight_;
   std::size_t next_session_ = 0;
-  std::vector<std::string> topics_;  // The topics being compared with all subscriptions.
-  std::size_t topic_session_ = 0;    // The next session to compare them with.
+  std::size_t next_certificate_ = 0;  // The next session whose certificate is checked.
+  std::vector<std::string> topics_;   // The topics being compared with all subscriptions.
+  std::size_t topic_session_ = 0;     // The next session to compare them with.
   SinkWatch sinks_;
   SparkplugWatch sparkplug_;
 };

@@ -210,6 +210,7 @@ void Node::run_periodic_checks() {
   watch_clock();
   scrubber_.poll(clock_.now());
   if (!disk_guard_.is_late()) disk_guard_.run([store = data_.on_disk] { store->check_files(); });
+  expiries_.poll(disk_guard_, *data_.state, clock_.now());
   problem_log_.backups().poll(disk_guard_, config_.data_dir, clock_.wall());
   if (pair_)
     pair_->peer_status().set_report(Report::Kind::backups, problem_log_.backups().report());
@@ -238,7 +239,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   note_storage(problems, now);
   note_crashes(problems, now);
   admin_->diverged().poll(problems, now);
-  note_certificates(problems, certificates_.stats(clock_.wall()), now);
+  expiries_.note(problems, certificates_, clock_.wall(), now);
   standby_sinks_.close();  // A primary's sinks report over MQTT.
   if (pair_) pair_->peer_status().set_sink_problems({});
   if (pair_ && stop_at_.is_never()) {
@@ -274,6 +275,7 @@ void Node::check_as_standby() {
   note_storage(problems, now);
   note_crashes(problems, now);
   admin_->diverged().poll(problems, now);
+  expiries_.note(problems, certificates_, clock_.wall(), now);
   expire_on_standby(problems, now);
   check_alerts(problems, now);
   // No primary is left to which the delay could lead the clients.
@@ -404,6 +406,7 @@ std::vector<std::string> Node::apply_new_config(Primary* primary, bool only_user
     primary->broker().reload(with_clients_max(config_), settings_.access, clock_.now(),
                              primary->effects());
   admin_->set_certificate();
+  expiries_.read_soon();
   return server_->set_certificates();
 }
 

@@ -28,6 +28,7 @@
 #include "net/tls/certificates.hpp"
 #include "node/config_service.hpp"
 #include "node/crash_record.hpp"
+#include "node/expiry_watch.hpp"
 #include "node/problem_log.hpp"
 #include "node/standby_sinks.hpp"
 #include "node/supervisor.hpp"
@@ -170,6 +171,7 @@ class Node {
   MemoryGuard memory_guard_;
   Scrubber scrubber_;
   ProblemLog problem_log_;
+  ExpiryWatch expiries_{config_};
   StandbySinks standby_sinks_;
   Supervisor supervisor_;
   asio::signal_set signals_;

@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "base/format.hpp"
+#include "base/lifetime.hpp"
 #include "base/text.hpp"
 #include "node/queue_log.hpp"
 
@@ -20,8 +21,6 @@ constexpr Milliseconds kBehindMax = 20s;     // A standby that restarts is back 
 constexpr Milliseconds kSteadySync = 10s;    // The time in sync after which setbacks are forgotten.
 constexpr unsigned kSetbacksMax = 3;         // One failure causes up to two.
 constexpr Milliseconds kFollowerBehind = 60s;
-constexpr Seconds kRenewalWindow = Days(14);
-constexpr std::int64_t kRenewalDivisor = 4;  // Short-lived certificates: the last quarter.
 
 // Records a problem of this kind for each subject with a detail, and resolves all others.
 void note_subjects(Problems& problems, ProblemKind kind,
@@ -141,7 +140,7 @@ void note_certificates(Problems& problems, const std::vector<CertificateStats>& 
   for (const CertificateStats& one : certificates) {
     if (one.expires_in <= 0s) {
       problems.record({ProblemKind::certificate_expired, one.listener, {}, {}, {}, 0}, now);
-    } else if (one.expires_in < std::min(kRenewalWindow, one.validity / kRenewalDivisor)) {
+    } else if (one.expires_in < renewal_period(one.validity)) {
       const std::string left = format_duration(one.expires_in);
       problems.record({ProblemKind::certificate_expiring, one.listener, {}, left, {}, 0}, now);
     }
@@ -190,7 +189,8 @@ void expire_on_standby(Problems& problems, Instant now) {
   for (const ProblemKind kind :
        {ProblemKind::http_flood, ProblemKind::console_login, ProblemKind::port_blocked,
         ProblemKind::vip_conflict, ProblemKind::standby_behind, ProblemKind::modes_differ,
-        ProblemKind::long_step})
+        ProblemKind::long_step, ProblemKind::certificate_expired, ProblemKind::certificate_expiring,
+        ProblemKind::tls_file_expired, ProblemKind::tls_file_expiring})
     for (const Problem& one : problems.open(kind))
       if (one.last + rule_of(kind).resolved_after <= now) problems.end(kind, one.subject);
 }

@@ -150,6 +150,7 @@ tests:
       - {series: 'tandemq_fsync_duration_seconds_bucket{le="0.1"}', values: 0+5x120}
       - {series: 'tandemq_fsync_duration_seconds_bucket{le="+Inf"}', values: 0+5x120}
       - {series: 'tandemq_tls_certificate_expires_seconds', values: 1209600x19 1209599x59 9e6x40}
+      - {series: 'tandemq_tls_certificate_renewal_seconds', values: 1209600x120}
       - {series: 'tandemq_store_damaged{instance="a"}', values: 0x19 1x59 0x40}
       - {series: 'tandemq_audit_lost_total{instance="a"}', values: 0x19 0+1x59 60x40}
       - {series: 'tandemq_bridge_up{bridge="west"}', values: 1x19 0x59 1x40}

@@ -138,6 +138,8 @@ TEST_CASE("a certificate is a problem if it has expired or its renewal is late")
   CHECK(found(Days(15), Days(365)).empty());
   CHECK(found(Days(13), Days(365)).starts_with("The certificate of this listener expires in 13 "));
   CHECK(found(0s, Days(365)).find("has expired") != std::string::npos);
+  CHECK(found(Days(244), Days(7'300)).empty());
+  CHECK_FALSE(found(Days(243), Days(7'300)).empty());
   // One of a day is renewed every few hours.
   CHECK(found(7h, 24h).empty());
   CHECK(found(5h, 24h).find("expires in 5 h") != std::string::npos);

@@ -99,6 +99,7 @@ constexpr Command kClientCommands[] = {
                  {"protocol", "MQTT version"},
                  {"connected_at", "connected since", Show::time},
                  {"received_at", "last packet", Show::age},
+                 {"certificate_expires_at", "certificate expires", Show::time},
                  {"keep_alive_s", "keep-alive", Show::seconds},
                  {"session_expiry_s", "session expiry", Show::seconds},
                  {"blocked", "blocked"},

@@ -11,6 +11,7 @@ Client:
   protocol: (3.1|3.1.1|5.0) The MQTT version.
   connected_at: time When the client connected.
   received_at: time When the client's last packet arrived.
+  certificate_expires_at?: time When the client's certificate, or a CA that it sends, expires.
   keep_alive_s: seconds The Keep Alive.
   session_expiry_s: seconds The Session Expiry Interval; 4294967295 means never.
   blocked: boolean Whether the client waits for room in a receiver's queue.

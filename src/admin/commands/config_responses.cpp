@@ -123,6 +123,7 @@ tls list:
   certificate: text The path of the certificate.
   key: text The path of its private key.
   expires_at: time When the certificate expires.
+  lifetime_s?: seconds The length of its period of validity.
   valid: boolean Whether the certificate is within its period of validity.
   port: integer The listener's port.
   subject: text The subject, as in RFC 2253.

@@ -131,27 +131,30 @@ Json to_json(const StatusReport& report) {
 }
 
 Json to_json(const ClientReport& report) {
-  return {{"client", report.client_id},
-          {"user", report.user_name},
-          {"address", report.address},
-          {"listener", report.listener},
-          {"relayed", report.relayed},
-          {"protocol", report.protocol},
-          {"connected_at", report.connected_at.ms},
-          {"received_at", report.received_at.ms},
-          {"keep_alive_s", report.keep_alive_s},
-          {"session_expiry_s", report.session_expiry_s},
-          {"blocked", report.blocked},
-          {"inflight", report.inflight_count},
-          {"queued", report.queued_count},
-          {"queued_bytes", report.queued_bytes},
-          {"subscriptions", report.subscriptions},
-          {"ack", {{"level", name(report.ack.level)}, {"by", name(report.ack.by)}}},
-          {"received", report.received_count},
-          {"sent", report.sent_count},
-          {"paused", report.held},
-          {"throttled", {{"count", report.throttled_count}, {"ms", report.throttled_for.count()}}},
-          {"will", report.will_topic.empty() ? "none" : "to " + report.will_topic}};
+  Json json{
+      {"client", report.client_id},
+      {"user", report.user_name},
+      {"address", report.address},
+      {"listener", report.listener},
+      {"relayed", report.relayed},
+      {"protocol", report.protocol},
+      {"connected_at", report.connected_at.ms},
+      {"received_at", report.received_at.ms},
+      {"keep_alive_s", report.keep_alive_s},
+      {"session_expiry_s", report.session_expiry_s},
+      {"blocked", report.blocked},
+      {"inflight", report.inflight_count},
+      {"queued", report.queued_count},
+      {"queued_bytes", report.queued_bytes},
+      {"subscriptions", report.subscriptions},
+      {"ack", {{"level", name(report.ack.level)}, {"by", name(report.ack.by)}}},
+      {"received", report.received_count},
+      {"sent", report.sent_count},
+      {"paused", report.held},
+      {"throttled", {{"count", report.throttled_count}, {"ms", report.throttled_for.count()}}},
+      {"will", report.will_topic.empty() ? "none" : "to " + report.will_topic}};
+  put_time(json, "certificate_expires_at", report.certificate_expires_at);
+  return json;
 }
 
 Json to_json(const SessionReport& report) {

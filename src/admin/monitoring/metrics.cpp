@@ -1,5 +1,6 @@
 #include "admin/monitoring/metrics.hpp"
 
+#include "base/lifetime.hpp"
 #include "config/ack_rule.hpp"
 
 #include <array>
@@ -192,6 +193,11 @@ void add_net(MetricsPage& page, const NetStats& net) {
     page.gauge("tls_certificate_expires_seconds",
                "Time until a listener's certificate expires; negative once it has.",
                to_seconds(certificate.expires_in), {"listener", certificate.listener});
+  for (const CertificateStats& certificate : net.certificates)
+    page.gauge("tls_certificate_renewal_seconds",
+               "How long before its end a listener's certificate is due for renewal.",
+               to_seconds(renewal_period(certificate.validity)),
+               {"listener", certificate.listener});
 }
 
 void add_state(MetricsPage& page, const StatusReport& broker) {

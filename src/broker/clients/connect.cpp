@@ -308,6 +308,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
     step.context.deadlines.timers.set(step.now + connection.keep_alive_s * 1'500ms,
                                       {Due::Kind::keep_alive, number(connection.id), {}});
   watch_login(step, connection);
+  note_device_certificate(step.context, connection, step.now);
 
   // The broker chooses the aliases that it sends, so the smaller of both limits applies.
   const std::uint32_t alias_max = std::min<std::uint32_t>(

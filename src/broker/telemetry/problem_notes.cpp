@@ -2,6 +2,7 @@
 
 #include "base/checksum.hpp"
 #include "base/fmt.hpp"
+#include "base/format.hpp"
 #include "base/ip_address.hpp"
 
 #include <algorithm>
@@ -172,6 +173,7 @@ void note_handshake_failure(Step& step, const HandshakeFailed& event) {
   if (event.kind == Failure::no_websocket) observed.kind = ProblemKind::mqtt_on_http_port;
   if (event.kind == Failure::server_certificate) observed.kind = ProblemKind::server_certificate;
   if (event.kind == Failure::client_certificate) observed.kind = ProblemKind::client_certificate;
+  if (event.kind == Failure::unverifiable) observed.kind = ProblemKind::unverifiable_client;
   if (event.kind == Failure::tls_mismatch) observed.kind = ProblemKind::tls_mismatch;
   step.record_problem(observed);
   HandshakeTally& tally = step.context.telemetry.handshakes[event.listener];
@@ -194,6 +196,23 @@ void note_handshake_success(Step& step, const Origin& origin) {
   if (tally != telemetry.handshakes.end() && tally->second.add_success(step.now))
     telemetry.notes.problems.resolve(ProblemKind::handshakes_fail,
                                      port_subject(port_of(tally->first)));
+}
+
+bool note_device_certificate(BrokerContext& context, const Connection& connection, Instant now) {
+  const Origin& origin = *connection.origin;
+  if (!origin.transport) return false;
+  Problems& problems = context.telemetry.notes.problems;
+  const Lifetime& lifetime = origin.transport->lifetime;
+  const Instant wall_time = now - context.logins.clock_ahead;
+  if (wall_time < lifetime.due_at()) {
+    problems.resolve(ProblemKind::device_certificate, connection.client_id);
+    return false;
+  }
+  const std::string end =
+      (wall_time < lifetime.until ? "expires at " : "expired at ") + format_time(lifetime.until);
+  problems.record(
+      {ProblemKind::device_certificate, connection.client_id, origin.address, end, {}, 0}, now);
+  return true;
 }
 
 void note_ring(Step& step, const Connection& connection, std::string_view topic) {

@@ -34,6 +34,8 @@ void note_wrong_protocol(Step& step, const Connection& connection, WireProtocol 
 void note_handshake_failure(Step& step, const HandshakeFailed& event);
 // Counts a new connection as a successful handshake, and ends its listener's problem if most are.
 void note_handshake_success(Step& step, const Origin& origin);
+// Reports a client whose certificate is due for renewal and returns true, or resolves that problem.
+bool note_device_certificate(BrokerContext& context, const Connection& connection, Instant now);
 // Reports a bridge without MQTT 5 that sends back messages that left over another bridge.
 void note_ring(Step& step, const Connection& connection, std::string_view topic);
 // Counts a message that its publisher also receives, and reports a program that republishes what it

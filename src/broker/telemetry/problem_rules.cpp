@@ -27,7 +27,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::certificate_expired, "certificate_expired", 1, 1min, 1min,
      "The certificate of this listener has expired, so clients refuse to connect.",
      "Install a new certificate with 'tandemqctl tls set CERT KEY', or replace its files and run "
-     "'tandemqctl tls reload'."},
+     "'tandemqctl tls reload'. If only admin.http uses the files, do the latter."},
+    {Kind::tls_file_expired, "tls_file_expired", 1, 1min, 1min, "{detail}.", "{other}."},
     {Kind::handshakes_fail, "handshakes_fail", 1, 1min, 10min, "Most handshakes fail: {detail}.",
      "{other} 'tandemqctl problems --all' lists the addresses."},
     {Kind::port_blocked, "port_blocked", 1, 10s, 30s,
@@ -228,6 +229,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::client_certificate, "client_certificate", 1, 1min, 10min,
      "Its certificate was refused on port {detail}: {other}.",
      "Install a valid certificate on the device, issued by a CA that the listener trusts."},
+    {Kind::unverifiable_client, "unverifiable_client", 1, 1min, 10min,
+     "Was refused because port {detail} cannot check {other}.",
+     "Do not change the device. The listener needs a current certificate of that CA in 'ca', and "
+     "its current revocation list in 'crl'. Replace the file, and run 'tandemqctl tls reload'."},
     {Kind::tls_mismatch, "tls_mismatch", 1, 1min, 10min,
      "Its TLS settings are incompatible with port {detail}: {other}.",
      "Update the device, or allow its version with 'tls_version' in the URL of the listener."},
@@ -303,6 +308,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Does not get messages on '{detail}', because they are larger than it accepts (Maximum Packet "
      "Size).",
      "Raise this size in the settings of the client, or publish smaller messages."},
+    {Kind::device_certificate, "device_certificate", 1, 1min, 1h,
+     "Its certificate {detail}, and after that it cannot connect again.",
+     "Install a new certificate on the device. 'tandemqctl --json clients list' gives the dates "
+     "of all connected devices."},
     {Kind::queue_near_limit, "queue_near_limit", 1, 1min, 1min,
      "Its queue is filling up: {detail}.",
      "Reconnect this client. If it is gone for good, delete its session with these messages: "
@@ -315,7 +324,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::certificate_expiring, "certificate_expiring", 1, 1min, 1min,
      "The certificate of this listener expires in {detail}; then clients refuse to connect.",
      "Install a new certificate with 'tandemqctl tls set CERT KEY', or replace its files and run "
-     "'tandemqctl tls reload'."},
+     "'tandemqctl tls reload'. If only admin.http uses the files, do the latter."},
+    {Kind::tls_file_expiring, "tls_file_expiring", 1, 1min, 1min, "{detail}.", "{other}."},
     {Kind::untrusted_bridge, "untrusted_bridge", 1, 1min, 1h,
      "Claims to be a bridge, but is not listed in auth.trust. Its messages count as published "
      "here: with several paths between sites they can arrive twice, and retained messages that "

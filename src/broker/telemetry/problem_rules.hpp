@@ -20,6 +20,7 @@ enum class ProblemKind : std::uint8_t {
   unreadable_message,
   disk_stalled,           // A node.
   certificate_expired,    // A listener.
+  tls_file_expired,       // Any other certificate, or a revocation list; see Expiry::name.
   handshakes_fail,        // The port of a listener, see port_subject().
   port_blocked,           // A node with a client port that the other node cannot reach.
   vip_conflict,           // A virtual IP address that another host uses too.
@@ -75,6 +76,7 @@ enum class ProblemKind : std::uint8_t {
   console_login,
   server_certificate,  // The client does not accept the certificate of the broker.
   client_certificate,
+  unverifiable_client,  // The listener's CA or revocation list is not valid.
   tls_mismatch,
   tls_failed,
   reconnects,
@@ -98,9 +100,11 @@ enum class ProblemKind : std::uint8_t {
   unacknowledged,
   slow_reader,
   too_large,
+  device_certificate,
   queue_near_limit,
   connections_near_limit,  // A node.
   certificate_expiring,    // A listener.
+  tls_file_expiring,       // See tls_file_expired.
   untrusted_bridge,        // A client that claims to be a bridge.
   filter_mismatch,         // The client that should get a topic.
   publisher_blocked,       // A publisher that waits for a full queue, or is refused because of it.

@@ -3,6 +3,7 @@
 #include "base/file_budget.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
+#include "base/lifetime.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "config/listeners/listener_url.hpp"
@@ -168,12 +169,14 @@ void check_memory(const Facts& facts, Report& report) {
   report.ok("memory is well below " + maximum);
 }
 
-constexpr std::int64_t kExpiryWarningDays = 14;
+std::string time_left_text(Seconds left) {
+  return left < Days(2) ? format_duration(left) : fmt::format("{} days", left / Days(1));
+}
 
 void check_certificate(const CertificateFacts& facts, Report& report) {
   constexpr const char* kRenew = ": renew it, then 'tandemqctl tls reload'";
   const std::string named = "the certificate of " + facts.listener;
-  const std::int64_t days = facts.expires_in / Days(1);
+  const std::string left = time_left_text(facts.expires_in);
   if (!facts.problem.empty())
     return report.error(facts.problem + "; tandemqd does not start with it");
   if (facts.key_world_readable && !in_container())
@@ -181,9 +184,9 @@ void check_certificate(const CertificateFacts& facts, Report& report) {
   for (const std::string& note : facts.notes) report.warning(note);
   if (facts.expires_in <= 0s)
     return report.error(fmt::format("{} has expired, so clients refuse it{}", named, kRenew));
-  if (days < kExpiryWarningDays)
-    return report.warning(fmt::format("{} expires in {} days{}", named, days, kRenew));
-  report.ok(fmt::format("{} is valid for {} days", named, days));
+  if (facts.expires_in < renewal_period(facts.lifetime))
+    return report.warning(fmt::format("{} expires in {}{}", named, left, kRenew));
+  report.ok(fmt::format("{} is valid for {}", named, left));
 }
 
 void check_certificates(const Facts& facts, Report& report) {
@@ -193,7 +196,7 @@ void check_certificates(const Facts& facts, Report& report) {
 
 void check_bridge(const BridgeFacts& facts, Report& report) {
   const std::string named = fmt::format("bridge '{}' to {}", facts.name, facts.address);
-  const std::int64_t days = facts.expires_in / Days(1);
+  const std::string left = time_left_text(facts.expires_in);
   if (!facts.problem.empty())
     return report.error(
         fmt::format("{} could not connect from this node: {}", named, facts.problem));
@@ -202,10 +205,9 @@ void check_bridge(const BridgeFacts& facts, Report& report) {
     return report.error(named +
                         ": our certificate has expired: renew it. The bridge reads it again "
                         "when it connects");
-  if (days < kExpiryWarningDays)
-    return report.warning(
-        fmt::format("{}: our certificate expires in {} days: renew it", named, days));
-  report.ok(fmt::format("{}: our certificate is valid for {} days", named, days));
+  if (facts.expires_in < renewal_period(facts.lifetime))
+    return report.warning(fmt::format("{}: our certificate expires in {}: renew it", named, left));
+  report.ok(fmt::format("{}: our certificate is valid for {}", named, left));
 }
 
 void check_bridges(const Facts& facts, Report& report) {

@@ -220,6 +220,7 @@ void add_certificate_facts(const AdminClient& client, const UnixUser& user, Inst
     doctor::CertificateFacts& one = facts.certificates.emplace_back();
     one.listener = text_of(row, "listener");
     one.expires_in = Seconds((row.value("expires_at", std::int64_t{0}) - now.ms) / kMsPerSecond);
+    one.lifetime = Seconds(row.value("lifetime_s", one.lifetime.count()));
     one.key = text_of(row, "key");
     one.key_world_readable = is_world_readable(one.key);
   }
@@ -291,10 +292,18 @@ std::vector<doctor::CertificateFacts> inspect_certificates(const Config& config,
     facts.key = listener.tls->key;
     facts.key_world_readable = is_world_readable(facts.key);
     const auto made = make_listener_context(listener);
-    if (!made) facts.problem = made.error().text;
-    if (made) facts.expires_in = Seconds(made->expires_at_s - now.ms / kMsPerSecond);
-    if (made) facts.notes = made->notes;
-    if (made && made->certificate.empty()) all.pop_back();  // The listener uses only PSKs.
+    if (!made) {
+      facts.problem = made.error().text;
+      continue;
+    }
+    facts.expires_in = Seconds(made->expires_at_s - now.ms / kMsPerSecond);
+    facts.lifetime = made->validity;
+    facts.notes = made->notes;
+    for (const Expiry& item : made->expiries)
+      if (now >= item.lifetime.due_at())
+        facts.notes.push_back(
+            fmt::format("{}: {}. {}", item.name, item.finding(now), item.remedy()));
+    if (made->certificate.empty()) all.pop_back();  // The listener uses only PSKs.
   }
   return all;
 }
@@ -331,8 +340,9 @@ std::vector<doctor::BridgeFacts> inspect_bridges(const std::optional<std::string
       facts.address = address.text;
       const auto files = read_bridge_files(bridge, address);
       if (!files) facts.problem = files.error().text;
-      if (files && files->certificate_expires_at_s != 0)
-        facts.expires_in = Seconds(files->certificate_expires_at_s - now.ms / kMsPerSecond);
+      if (!files || files->lifetime.until.is_never()) continue;
+      facts.expires_in = std::chrono::floor<Seconds>(files->lifetime.until - now);
+      facts.lifetime = files->lifetime.until - files->lifetime.from;
     }
   }
   return all;

@@ -32,14 +32,16 @@ struct CertificateFacts {
   std::string key;  // The path of the private key.
   bool key_world_readable = false;
   std::vector<std::string> notes{};  // Other warnings, such as an incomplete chain.
+  Seconds lifetime = Days(365);      // The default is for a broker that does not report it.
 };
 
 // One address of a bridge.
 struct BridgeFacts {
   std::string name;
   std::string address;
-  std::string problem;   // The reason why one of its files is unusable; empty if none.
-  Seconds expires_in{};  // The time until the client certificate expires; 0 if there is none.
+  std::string problem;      // The reason why one of its files is unusable; empty if none.
+  Seconds expires_in{};     // The time until the client certificate expires; 0 if there is none.
+  Milliseconds lifetime{};  // The lifetime of that certificate.
 };
 
 // The kernel settings that affect how soon clients reconnect after a failover. A value is nullopt

@@ -105,6 +105,15 @@ Result<void> fill(ListenerContext& result, const ListenerConfig& listener,
   return tls.crl.empty() ? Result<void>() : use_crl_file(context, file("crl", tls.crl));
 }
 
+void find_expiries(const ListenerConfig& listener, ListenerContext& result) {
+  const std::string address = listener.url.substr(0, listener.url.find('?'));
+  add_expiries(result.expiries, address, result.context.get());
+  if (!result.staple) return;
+  const Lifetime lifetime{Instant{} + Seconds(result.staple->from_s),
+                          Instant{} + Seconds(result.staple->until_s)};
+  result.expiries.push_back({Expiry::Kind::ocsp, address + " ocsp", lifetime});
+}
+
 }  // namespace
 
 Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
@@ -113,6 +122,7 @@ Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
   result.context = std::shared_ptr<SSL_CTX>(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
   if (auto filled = fill(result, listener, contents); !filled)
     return tl::unexpected(std::move(filled.error()));
+  find_expiries(listener, result);
   const X509* certificate = SSL_CTX_get0_certificate(result.context.get());
   if (certificate == nullptr) return result;
   result.certificate = listener.tls->cert;

@@ -5,6 +5,7 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
+#include "config/tls/expiry.hpp"
 #include "config/tls/ocsp_staple.hpp"
 #include "config/tls/psk_keys.hpp"
 #include "config/tls/tls_chain.hpp"
@@ -32,6 +33,7 @@ struct ListenerContext {
   PskKeys psk{};
   std::vector<std::string> notes{};  // All other warnings.
   CertificateSummary summary{};
+  Expiries expiries{};  // Everything that expires, except for the listener's own certificate.
 };
 
 // Builds an OpenSSL context from the files of a listener, which must use TLS. The error names the

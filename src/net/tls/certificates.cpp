@@ -86,6 +86,7 @@ std::vector<Json> Certificates::rows() const {
                     {"certificate", files.certificate},
                     {"key", files.key},
                     {"expires_at", files.expires_at_s * kMsPerSecond},
+                    {"lifetime_s", files.validity.count()},
                     {"valid", files.warning.empty()},
                     {"port", ports_[i]},
                     {"subject", files.summary.subject},

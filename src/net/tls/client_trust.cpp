@@ -166,16 +166,19 @@ boost::intrusive_ptr<TransportLogin> ClientTrust::login_of(
 }
 
 std::optional<ClientTrust::Lists> ClientTrust::lists_of_issuer(const Proof& proof) const {
-  const ChainCheck check =
-      begin_chain_check(store_, sk_X509_value(proof.sent.get(), 0), proof.sent.get());
+  X509* const certificate = sk_X509_value(proof.sent.get(), 0);
+  const ChainCheck check = begin_chain_check(store_, certificate, proof.sent.get());
   if (!check) return std::nullopt;
   X509_VERIFY_PARAM_clear_flags(X509_STORE_CTX_get0_param(check.get()), X509_V_FLAG_CRL_CHECK);
   X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
   if (!verify(check.get())) return std::nullopt;
   const X509* const issuer = sk_X509_value(X509_STORE_CTX_get0_chain(check.get()), 1);
+  if (issuer == nullptr) {  // The CA file has the certificate itself, which says nothing of its CA.
+    const bool is_own_digest = proof.digest == sha256(user_of(certificate, UserFrom::fingerprint));
+    return is_own_digest ? std::optional(lists_) : std::nullopt;
+  }
   Lists lists = lists_;
-  if (issuer != nullptr)
-    std::erase_if(lists, [issuer](X509_CRL* list) { return !is_list_of(list, issuer); });
+  std::erase_if(lists, [issuer](X509_CRL* list) { return !is_list_of(list, issuer); });
   return lists;
 }
 

@@ -211,7 +211,9 @@ int TlsContext::Callbacks::check_ticket(SSL* connection, SSL_SESSION* session, c
   X509* const certificate = SSL_SESSION_get0_peer(session);
   const bool missing =
       certificate == nullptr && self.client_certificate_ == ClientCertificate::required;
-  const bool stale = certificate != nullptr && (self.client_certificate_ == ClientCertificate::none || !self.trust_.may_resume(certificate));
+  const bool stale =
+      certificate != nullptr &&
+      (self.client_certificate_ == ClientCertificate::none || !self.trust_.may_resume(certificate));
   if (missing || stale) return SSL_TICKET_RETURN_IGNORE_RENEW;
   const bool renews =
       status == SSL_TICKET_SUCCESS_RENEW || SSL_version(connection) > TLS1_2_VERSION;

@@ -43,6 +43,23 @@ std::span<const char> next_payload(Outbox& outbox, WebSocketOutput* frames, Pend
   return {buffer.data(), size};
 }
 
+// Returns whether a client's certificate was refused because of the listener's own files.
+bool is_fault_of_listener(const X509_STORE_CTX* check) {
+  switch (X509_STORE_CTX_get_error(check)) {
+    case X509_V_ERR_UNABLE_TO_GET_CRL:
+    case X509_V_ERR_CRL_HAS_EXPIRED:
+    case X509_V_ERR_CRL_NOT_YET_VALID:
+    case X509_V_ERR_CRL_SIGNATURE_FAILURE:
+      return true;
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+      return X509_STORE_CTX_get_error_depth(check) >=
+             std::max(1, X509_STORE_CTX_get_num_untrusted(check));
+    default:
+      return false;
+  }
+}
+
 HandshakeFailed::Kind reason_of_error() {
   using Reason = HandshakeFailed::Kind;
   switch (ERR_GET_REASON(ERR_peek_error())) {
@@ -128,7 +145,9 @@ struct TlsStream::Pipe {
     std::array<char, 128> subject{};
     X509_NAME_oneline(X509_get_subject_name(certificate), subject.data(),
                       static_cast<int>(subject.size()));
-    static_cast<TlsStream*>(SSL_get_app_data(ssl))->refused_subject_ = subject.data();
+    auto& stream = *static_cast<TlsStream*>(SSL_get_app_data(ssl));
+    stream.refused_subject_ = subject.data();
+    if (is_fault_of_listener(store)) stream.failed_because_ = HandshakeFailed::Kind::unverifiable;
     return ok;
   }
 };
@@ -192,7 +211,7 @@ TlsStream::Step TlsStream::handshake() {
     case SSL_ERROR_WANT_WRITE:
       return Step::wants_output;
     default:
-      failed_because_ = reason_of_error();
+      if (failed_because_ == HandshakeFailed::Kind::other) failed_because_ = reason_of_error();
       fail(text_of_error(ssl_.get()));
       return Step::failed;
   }

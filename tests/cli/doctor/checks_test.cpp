@@ -47,7 +47,7 @@ TEST_CASE("a broker that does not answer is an error that says how to start it")
 
 TEST_CASE("a bridge that would fail, here or on the standby, is named before it is needed") {
   Facts facts = sound_facts();
-  facts.bridges = {{"west", "mqtts://w", "", Days(14)}, {"east", "mqtt://e", "", 0s}};
+  facts.bridges = {{"west", "mqtts://w", "", Days(14), Days(365)}, {"east", "mqtt://e", "", 0s}};
   CHECK(found(facts, "bridges", Diagnosis::Level::ok, "'west' to mqtts://w: our certificate is"));
   CHECK(found(facts, "bridges", Diagnosis::Level::ok, "'east' to mqtt://e has the files"));
   facts.bridges[0].expires_in = Days(13);

@@ -266,6 +266,6 @@ def test_the_doctor_sees_what_a_bridge_will_lack(daemon, tmp_path):
                               capture_output=True, text=True, timeout=30)
         return [line for line in done.stdout.splitlines() if '"bridges"' in line]
 
-    assert "our certificate expires in " in findings()[0]
+    assert "our certificate is valid for " in findings()[0]
     own.key.unlink()
     assert str(own.key) in findings()[0] and '"error"' in findings()[0]

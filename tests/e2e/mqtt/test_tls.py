@@ -368,7 +368,7 @@ def test_when_certificates_expire(daemon, door):
     left = value(metrics(one), "tandemq_tls_certificate_expires_seconds", listener=address)
     assert asked_at - 2 <= expires_at - left <= time.time() + 2
     found = [v for v in ctl_of(one).rows("doctor") if v["check"] == "certificates"]
-    assert [(v["state"], "expires in 1 days" in v["finding"]) for v in found] == [("warning", True)]
+    assert [(v["state"], "is valid for" in v["finding"]) for v in found] == [("ok", True)]
 
 
 @pytest.mark.parametrize("change, words", [

@@ -237,13 +237,15 @@ groups:
             wait for it. To see whether other programs use this disk, run: vmstat -d 5
 
       - alert: TandemqCertificateExpires
-        expr: tandemq_tls_certificate_expires_seconds < 14 * 86400
+        expr: >-
+          tandemq_tls_certificate_expires_seconds < tandemq_tls_certificate_renewal_seconds
+          or tandemq_problems{kind=~"tls_file_expiring|tls_file_expired"} > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.pair }}: a TLS certificate of {{ $labels.instance }} expires soon"
           description: >-
-            The certificate of {{ $labels.listener }} expires in {{ $value | humanizeDuration }}.
-            Renew its file, then run: tandemqctl tls reload
+            A certificate or a revocation list is due for renewal, or has expired. To see which one,
+            run on that node: tandemqctl problems
 
       - alert: TandemqBridgeDown
         expr: tandemq_bridge_up == 0

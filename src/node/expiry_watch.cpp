@@ -1,0 +1,60 @@
+#include "node/expiry_watch.hpp"
+
+#include "bridge/bridge_files.hpp"
+#include "node/problem_log.hpp"
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+constexpr Seconds kExpiryReadInterval = 60s;
+
+}  // namespace
+
+void ExpiryWatch::poll(DiskGuard& disk, const State& state, Instant now) {
+  if (reading_.valid()) {
+    if (reading_.wait_for(0s) != std::future_status::ready) return;
+    of_outgoing_ = reading_.get();
+  }
+  if (now < read_at_) return;
+  read_at_ = now + kExpiryReadInterval;
+  std::vector<std::string> texts;
+  for (const auto& bridge : state.bridges()) texts.push_back(bridge.second.settings);
+  const auto result = std::make_shared<std::promise<Expiries>>();
+  reading_ = result->get_future();
+  disk.run([result, texts = std::move(texts), cluster = config_.cluster_id, ca = config_.alert.ca] {
+    Expiries all;
+    add_expiries(all, Expiry::Kind::remote_ca, "alert.ca", ca);
+    for (const std::string& text : texts)
+      if (const auto bridges = parse_bridges(text, "", cluster))
+        for (const BridgeSettings& bridge : *bridges) add_bridge_expiries(all, bridge);
+    result->set_value(std::move(all));
+  });
+}
+
+void ExpiryWatch::note(Problems& problems, const Certificates& listeners, Instant wall_time,
+                       Instant now) const {
+  for (const ProblemKind kind :
+       {ProblemKind::certificate_expired, ProblemKind::certificate_expiring,
+        ProblemKind::tls_file_expired, ProblemKind::tls_file_expiring})
+    for (const Problem& problem : problems.open(kind)) problems.resolve(kind, problem.subject);
+  note_certificates(problems, listeners.stats(wall_time), now);
+  const auto record_due = [&](const Expiries& items) {
+    for (const Expiry& item : items) {
+      if (wall_time < item.lifetime.due_at()) continue;
+      const ProblemKind kind = item.lifetime.until <= wall_time ? ProblemKind::tls_file_expired
+                                                                : ProblemKind::tls_file_expiring;
+      problems.record({kind, item.name, {}, item.finding(wall_time), item.remedy(), 0}, now);
+    }
+  };
+  for (const auto& context : listeners.contexts())
+    if (context) record_due(context->files().expiries);
+  record_due(of_startup_);
+  record_due(of_outgoing_);
+}
+
+}  // namespace tandemq
