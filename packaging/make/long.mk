@@ -45,8 +45,8 @@ long-failovers:
 	$(STEP) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
 long-budgets:
 	$(call each_step,$(BENCH_SCRIPT),balancer bookkeeping broadcasts config_change console_strangers \
-	  new_user retained_pictures scrub slow_devices slow_line sparkplug stalled_disk start stop \
-	  upgrades work_queue)
+	  new_user retained_pictures revocation scrub slow_devices slow_line sparkplug stalled_disk \
+	  start stop upgrades work_queue)
 	$(STEP) /usr/bin/python3 tests/bench/slow_devices.py --failover
 long-bench:
 	$(call each_step,tests/bench/run --%,hostile replicated kafka)

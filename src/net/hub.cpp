@@ -212,26 +212,33 @@ void Hub::watch(ClientSocket& socket) {
 }
 
 void Hub::sweep() {
+  visit_in_slices(std::exchange(watched_, {}),
+                  [this](ClientSocket& socket) { check_deadlines(socket); });
+}
+
+void Hub::check_deadlines(ClientSocket& socket) {
   const Clock::time_point now = Clock::now();
-  for (const ConnectionId id : std::exchange(watched_, {})) {
-    ClientSocket* socket = find(id);
-    if (socket == nullptr) continue;
-    socket->watched = false;
-    if (socket->in_setup()) {
-      setup_.check(*socket, now);
-      continue;
-    }
-    if (socket->ending && now >= socket->ending->deadline) {
-      remove(*socket, std::move(socket->ending->reason));
-      continue;
-    }
-    if (socket->send_waiting && !socket->overflowed &&
-        socket->outbox.size() > outbox_max(*socket) &&
-        now - socket->progress_at >= kNoProgressMax) {
-      socket->overflowed = true;
-      add_event(OutboxOverflowed{id});
-    }
-    if (socket->ending || socket->send_waiting) watch(*socket);
+  socket.watched = false;
+  if (socket.in_setup()) return setup_.check(socket, now);
+  if (socket.ending && now >= socket.ending->deadline)
+    return remove(socket, std::move(socket.ending->reason));
+  if (socket.send_waiting && !socket.overflowed && socket.outbox.size() > outbox_max(socket) &&
+      now - socket.progress_at >= kNoProgressMax) {
+    socket.overflowed = true;
+    add_event(OutboxOverflowed{socket.id});
+  }
+  if (socket.ending || socket.send_waiting) watch(socket);
+}
+
+void Hub::visit_in_slices(std::vector<ConnectionId> ids, std::function<void(ClientSocket&)> visit,
+                          std::size_t first) {
+  const TimeSlice slice;
+  for (std::size_t next = first; next < ids.size(); ++next) {
+    if (loop_.is_on_core() && next != first && slice.is_over())
+      return loop_.post([this, all = std::move(ids), then = std::move(visit), next]() mutable {
+        visit_in_slices(std::move(all), std::move(then), next);
+      });
+    if (ClientSocket* const socket = find(ids[next])) visit(*socket);
   }
 }
 

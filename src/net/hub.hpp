@@ -197,6 +197,11 @@ class Hub {
   void report_drops();
   void watch(ClientSocket& socket);
   void sweep();
+  void check_deadlines(ClientSocket& socket);
+  // Calls `visit` for each of the connections that still exists. On the core thread, those beyond
+  // a time slice follow in later handlers, because a system call for each of a fleet takes long.
+  void visit_in_slices(std::vector<ConnectionId> ids, std::function<void(ClientSocket&)> visit,
+                       std::size_t first = 0);
 
   asio::io_context& own_io_;
   HubLoop loop_;

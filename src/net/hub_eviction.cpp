@@ -32,25 +32,20 @@ void Hub::make_room(std::uint16_t listener) {
 
 void Hub::close_waiting(std::uint16_t listener) {
   const Clock::time_point now = Clock::now();
-  for (const ConnectionId id : std::vector<ConnectionId>(watched_)) {
-    ClientSocket* socket = find(id);
-    if (!is_at_listener(socket, listener) || !socket->ending) continue;
-    if (now - socket->ending->began >= kLastPacketMax)
-      remove(*socket, std::move(socket->ending->reason));
-  }
+  visit_in_slices(watched_, [this, listener, now](ClientSocket& socket) {
+    if (is_at_listener(&socket, listener) && socket.ending &&
+        now - socket.ending->began >= kLastPacketMax)
+      remove(socket, std::move(socket.ending->reason));
+  });
   if (now - searched_at_[listener] < kSearchInterval) return;
   searched_at_[listener] = now;
   close_newcomers(listener, now);
 }
 
 void Hub::close_newcomers(std::uint16_t listener, Clock::time_point now) {
-  const auto close_if_late = [&](const Newcomer& one) {
-    if (now - one.accepted_at < kSilentMax) return;
-    ClientSocket& socket = *find(one.id);
-    if (socket.phase == ClientSocket::Phase::handshaking)
-      return setup_.refuse_handshake(socket,
-                                     "limits.max_connections is reached, and others are waiting");
-    remove(socket, "no CONNECT, and other clients are waiting to connect");
+  std::vector<ConnectionId> late;
+  const auto add_if_late = [&](const Newcomer& one) {
+    if (now - one.accepted_at >= kSilentMax) late.push_back(one.id);
   };
   std::erase_if(newcomers_, [this](const Newcomer& one) { return !lacks_connect(find(one.id)); });
   std::vector<const Newcomer*> with_tls;
@@ -62,10 +57,17 @@ void Hub::close_newcomers(std::uint16_t listener, Clock::time_point now) {
       with_tls.push_back(&one);
       addresses.push_back(one.address);
     } else {
-      close_if_late(one);
+      add_if_late(one);
     }
   }
-  for (const std::size_t i : beyond_share(addresses)) close_if_late(*with_tls[i]);
+  for (const std::size_t i : beyond_share(addresses)) add_if_late(*with_tls[i]);
+  visit_in_slices(std::move(late), [this](ClientSocket& socket) {
+    if (!lacks_connect(&socket)) return;
+    if (socket.phase == ClientSocket::Phase::handshaking)
+      return setup_.refuse_handshake(socket,
+                                     "limits.max_connections is reached, and others are waiting");
+    remove(socket, "no CONNECT, and other clients are waiting to connect");
+  });
 }
 
 void Hub::note_newcomer(const ClientSocket& socket, const Origin& origin) {

@@ -220,13 +220,11 @@ void Hub::events_processed(std::size_t count) {
 }
 
 void Hub::resume_deferred() {
-  if (events_.congested()) return;
-  for (const ConnectionId id : std::exchange(deferred_, {})) {
-    ClientSocket* socket = find(id);
-    if (socket == nullptr) continue;
-    socket->deferred = false;
-    update_interest(*socket);
-  }
+  if (deferred_.empty() || events_.congested()) return;
+  visit_in_slices(std::exchange(deferred_, {}), [this](ClientSocket& socket) {
+    socket.deferred = false;
+    update_interest(socket);
+  });
 }
 
 void Hub::on_forwarded(const ForwardBatch& batch) {
