@@ -1,6 +1,7 @@
 #include "core/primary.hpp"
 
 #include "base/ensure.hpp"
+#include "broker/step.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -49,10 +50,11 @@ Primary::Primary(State& state, const Config& config, std::shared_ptr<const Acces
   effects_.released = gate_.released();
 }
 
-void Primary::start(Instant now) {
+void Primary::start(Instant now, const std::vector<ConfigPut>& puts) {
   const TermStart begin{term_, position_.lsn + 1};
   effects_.record.add(begin);
   broker_.context().state.apply(begin);
+  for (const ConfigPut& put : puts) Step(broker_.context(), now, effects_).apply(put);
   broker_.start(now, effects_);
 }
 

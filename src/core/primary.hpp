@@ -32,8 +32,9 @@ class Primary {
   Primary(State& state, const Config& config, std::shared_ptr<const Access> access, Term term,
           const Position& last, Lsn tables_at);
 
-  // Begins the first batch: records TermStart, and calls Broker::start().
-  void start(Instant now);
+  // Begins the first batch: records TermStart and `puts`, and then calls Broker::start(), which may
+  // already publish wills.
+  void start(Instant now, const std::vector<ConfigPut>& puts = {});
   void step(Event&& event, Instant now);
   void tick(Instant now);  // Runs due timers: keep-alives, expiries, delayed wills.
   // Returns when tick() and seal() must next be called, or never.

@@ -226,6 +226,7 @@ std::size_t ProblemWatch::poll(BrokerContext& context, Instant now) {
   check_unacknowledged(context, now);
   check_device_certificates(context, now);
   work += check_near_misses(context, now);
+  orphans_.poll(context, now);
   sinks_.poll(context, now);
   sparkplug_.poll(context, now);
   resolve_queue_problems(context, now);

@@ -8,6 +8,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/context.hpp"
+#include "diagnostics/orphan_watch.hpp"
 #include "diagnostics/sink_watch.hpp"
 #include "diagnostics/sparkplug_report.hpp"
 
@@ -68,6 +69,7 @@ class ProblemWatch {
   std::size_t next_certificate_ = 0;  // The next session whose certificate is checked.
   std::vector<std::string> topics_;   // The topics being compared with all subscriptions.
   std::size_t topic_session_ = 0;     // The next session to compare them with.
+  OrphanWatch orphans_;
   SinkWatch sinks_;
   SparkplugWatch sparkplug_;
 };

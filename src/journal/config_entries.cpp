@@ -8,6 +8,8 @@ namespace {
 constexpr char kConfigBlockMark = 'b';
 constexpr char kConfigVersionMark = 'v';
 constexpr std::size_t kConfigBlockKeySize = 1 + 32;
+constexpr std::string_view kConfigNotePrefix = "bnote-that-belongs-to-no-version";
+static_assert(kConfigNotePrefix.size() + sizeof(ConfigNote) == kConfigBlockKeySize);
 
 std::uint64_t checksum_of_entry(const ConfigPut& put) {
   return checksum(put.value, checksum(put.key, 0));
@@ -35,6 +37,14 @@ std::uint64_t config_version_of(std::string_view key) {
 bool is_config_key(std::string_view key) {
   return config_version_of(key) != 0 ||
          (key.size() == kConfigBlockKeySize && key.front() == kConfigBlockMark);
+}
+
+std::string config_note_key(ConfigNote note) {
+  return std::string(kConfigNotePrefix) + static_cast<char>(note);
+}
+
+bool is_config_note(std::string_view key) {
+  return key.starts_with(kConfigNotePrefix);
 }
 
 ConfigEntries::ConfigEntries(const ConfigSnapshot& snapshot) {

@@ -24,6 +24,16 @@ std::string config_version_key(std::uint64_t number);
 std::uint64_t config_version_of(std::string_view key);
 bool is_config_key(std::string_view key);
 
+// The entries that belong to no version; see broker/clients/removed_users.hpp. Their keys have the
+// form of a block's, so an earlier tandemq stores them, and deletes them with its next version.
+enum class ConfigNote : char {
+  removed_users = 'r',  // The users whose wills and empty sessions have yet to be discarded.
+  deleted_users = 'd',  // The same for users who also lose their sessions with messages.
+  kept_users = 'k',     // The removed users who still have sessions.
+};
+std::string config_note_key(ConfigNote note);
+bool is_config_note(std::string_view key);
+
 class ConfigEntries {
  public:
   ConfigEntries() = default;

@@ -225,7 +225,7 @@ struct SparkplugNoted {
 };
 
 // An entry of the shared configuration: a block of a file, or a version that lists its blocks
-// (settings/config_history.hpp). The broker does not look inside.
+// (settings/config_history.hpp). The broker looks only inside a ConfigNote.
 struct ConfigPut {
   std::string key;
   std::string value;  // Empty to delete the entry.

@@ -62,6 +62,19 @@ std::string describe_edits(const ConfigHistory& history, ConfigProposal& proposa
   return summary;
 }
 
+// Adds the users that were removed from the password files that only this node has.
+void add_local_removals(const LocalConfig& before, const LocalConfig& after,
+                        ConfigProposal& proposal) {
+  for (const ListenerConfig& listener : after.config.listeners) {
+    const std::string path = listener.auth.password_file.value_or("");
+    if (path.empty() || std::ranges::count(after.copies, path, &LocalCopy::path) > 0) continue;
+    const auto old_users = before.files.share(path);
+    const auto new_users = after.files.share(path);
+    if (old_users && new_users)
+      proposal.removed_users.merge(diff_of(kPasswordItem, *old_users, *new_users).removed_users);
+  }
+}
+
 }  // namespace
 
 LocalConfigRef read_local_config(Config config, bool skips_large) {
@@ -170,6 +183,7 @@ Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRe
   std::erase_if(findings,
                 [](const Finding& one) { return one.severity != Finding::Severity::error; });
   if (!findings.empty()) return failure(report_of(findings));
+  if (last.local && last.local != local) add_local_removals(*last.local, *local, proposal);
   proposal.built = std::move(*built);
   return proposal;
 }

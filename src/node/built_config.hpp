@@ -68,7 +68,7 @@ struct ConfigProposal {
   std::vector<std::string> file_lines;
   std::set<std::string, std::less<>> removed_users;
   std::set<std::string, std::less<>> changed_users;    // The users with a new password hash.
-  bool discards_queues = false;                        // See revoke_logins().
+  bool discards_queues = false;                        // See begin_removal().
   std::optional<std::vector<BridgeSettings>> bridges;  // All bridges, if the version changes them.
 };
 

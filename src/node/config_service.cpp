@@ -184,7 +184,7 @@ void ConfigService::follow() {
     if (view.history.stamp() == view.in_force.stamp) return {};
     auto lines =
         build_config(view.in_force.local, view.history, view.in_force)
-            .and_then([&](BuiltConfig built) { return install(std::move(built), nullptr); });
+            .and_then([&](BuiltConfig built) { return install(std::move(built), nullptr, false); });
     if (const ConfigVersion* const version = view.history.newest(); lines && version != nullptr)
       parts_.log->info("configuration version {} is in effect: {}", version->number,
                        version->summary);
@@ -223,6 +223,8 @@ Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
       lead_edits_ = std::move(proposal->edits);
       std::vector<ConfigPut> puts = std::move(proposal->change.blocks);
       puts.insert(puts.end(), proposal->change.commit.begin(), proposal->change.commit.end());
+      if (!proposal->removed_users.empty())
+        puts.push_back(begin_removal(parts_.entries, proposal->removed_users, false));
       return FirstChanges{std::move(puts), std::move(proposal->bridges)};
     }
     parts_.log->error("the edits were not applied, and version {} stays in effect: {}",
@@ -376,7 +378,7 @@ Result<ConfigService::Outcome> ConfigService::commit(const View& view, ConfigPro
     outcome = std::move(*sent);
   }
   BuiltConfig built = std::move(proposal.built);
-  return install(std::move(built), records ? &proposal : nullptr).map([&](Lines lines) {
+  return install(std::move(built), &proposal, records).map([&](Lines lines) {
     append_lines(lines, outcome.lines);
     return Outcome{std::move(lines), outcome.version};
   });
@@ -410,16 +412,16 @@ Result<ConfigService::Outcome> ConfigService::send_to_primary(const std::vector<
   return Outcome{outcome_lines(*rows), rows->back().value("version", std::uint64_t{0})};
 }
 
-// Swaps in `built`. If `recorded` is set, its version enters the log in the same step, and the call
+// Swaps in `built`. With `records`, the new version enters the log in the same step, and the call
 // waits for both nodes' disks in every replication mode, because a revocation must survive a
 // failover.
 Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
-                                                    const ConfigProposal* recorded) {
+                                                    const ConfigProposal* proposal, bool records) {
   // The old configuration returns through the reply, so that this thread frees it.
   using Swapped = std::pair<BuiltConfig, Lines>;
   const Reply<Swapped> reply;
   const auto swapped = std::make_shared<Swapped>(std::move(built), Lines());
-  const LoginReview logins(recorded);
+  const LoginReview logins(proposal);
   const auto swap = [this, swapped](Primary* primary) {
     std::swap(configuration_.in_force, swapped->first);
     const bool only_users = differs_only_in_users(configuration_.in_force, swapped->first);
@@ -428,7 +430,7 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
   };
   const auto respond = [reply, swapped] { reply(std::move(*swapped)); };
   const auto refuse = [reply] { reply(failure(kRoleChanged)); };
-  if (recorded == nullptr) {
+  if (!records) {
     parts_.runner.post(
         [=, this](Primary& primary, Instant now) {
           if (stamp_of(parts_.entries) != swapped->first.stamp) return refuse();
@@ -438,9 +440,9 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
         [=] { swap(nullptr), logins.skip(), respond(); });
   } else {
     parts_.runner.post(
-        [=, this, based_on = recorded->based_on, puts = recorded->change.commit,
-         bridges = recorded->bridges,
-         audit = parts_.node.audit_of(*recorded)](Primary& primary, Instant now) {
+        [=, this, based_on = proposal->based_on, puts = proposal->change.commit,
+         bridges = proposal->bridges,
+         audit = parts_.node.audit_of(*proposal)](Primary& primary, Instant now) {
           if (stamp_of(parts_.entries) != based_on || parts_.node.switches_over()) return refuse();
           Step step(primary.broker().context(), now, primary.effects());
           for (const ConfigPut& put : puts) step.apply(put);

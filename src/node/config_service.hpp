@@ -126,7 +126,7 @@ class ConfigService {
   Result<Outcome> commit(const View& view, ConfigProposal proposal);
   Result<void> record_block(const ConfigPut& block);
   Result<Outcome> send_to_primary(const std::vector<ItemEdit>& edits, const std::string& author);
-  Result<Lines> install(BuiltConfig built, const ConfigProposal* recorded);
+  Result<Lines> install(BuiltConfig built, const ConfigProposal* proposal, bool records);
   Result<std::vector<LocalCopy>> review_files(const View& view, bool skips_large = false);
   void review_later();
 

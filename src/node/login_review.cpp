@@ -2,9 +2,23 @@
 
 #include "base/fmt.hpp"
 
-#include <utility>
-
 namespace tandemq {
+namespace {
+
+std::vector<std::string> revocation_lines(const RevocationCounts& counts) {
+  std::vector<std::string> lines;
+  const auto add = [&lines](const char* label, std::size_t count) {
+    if (count > 0) lines.push_back(fmt::format("{}: {}", label, count));
+  };
+  add("clients with a revoked login disconnected", counts.disconnected);
+  add("clients with a revoked login kept by auth.keep_connections", counts.kept);
+  add("sessions of removed users ended", counts.sessions);
+  add("sessions of removed users kept for their messages (see 'sessions delete')",
+      counts.kept_sessions);
+  return lines;
+}
+
+}  // namespace
 
 LoginReview::LoginReview(const ConfigProposal* proposal) {
   if (proposal == nullptr) return;
@@ -26,23 +40,24 @@ std::vector<std::string> outcome_lines(const std::vector<Json>& rows) {
 void LoginReview::start(Primary& primary, Instant now, bool only_users) const {
   if (only_users && keeps_passwords_) return skip();
   Step step(primary.broker().context(), now, primary.effects());
-  revoke_logins(step, std::move(*removed_), discards_queues_,
-                [reply = reply_](RevocationCounts counts) { reply(counts); });
+  if (!removed_->empty())
+    step.apply(begin_removal(step.state.config(), *removed_, discards_queues_));
+  revoke_logins(step, [reply = reply_](RevocationCounts counts) { reply(counts); });
 }
 
 std::vector<std::string> LoginReview::wait(const asio::io_context& core) const {
   const Result<RevocationCounts> counts = reply_.wait(core);
   if (!counts) return {"the check of the connected clients has not finished"};
-  std::vector<std::string> lines;
-  const auto add = [&lines](const char* label, std::size_t count) {
-    if (count > 0) lines.push_back(fmt::format("{}: {}", label, count));
-  };
-  add("clients with a revoked login disconnected", counts->disconnected);
-  add("clients with a revoked login kept by auth.keep_connections", counts->kept);
-  add("sessions of removed users ended", counts->sessions);
-  add("sessions of removed users kept for their messages (see 'sessions delete')",
-      counts->kept_sessions);
-  return lines;
+  return revocation_lines(*counts);
+}
+
+void finish_open_removal(BrokerContext& context, Logger& log) {
+  if (!has_open_removal(context.state)) return;
+  context.ongoing.deferred.emplace_back([&log](Step& step) {
+    revoke_logins(step, [&log](RevocationCounts counts) {
+      for (const std::string& line : revocation_lines(counts)) log.info("start: {}", line);
+    });
+  });
 }
 
 }  // namespace tandemq

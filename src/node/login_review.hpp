@@ -3,11 +3,12 @@
 #pragma once
 
 #include "admin/handlers/ask.hpp"
+#include "broker/clients/removed_users.hpp"
 #include "broker/clients/revocation.hpp"
+#include "core/log.hpp"
 #include "node/built_config.hpp"
 
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,7 @@ std::vector<std::string> outcome_lines(const std::vector<Json>& rows);
 
 class LoginReview {
  public:
-  // `proposal` is null if the configuration changes without a new version.
+  // `proposal` is null if this node only follows a version in the log.
   explicit LoginReview(const ConfigProposal* proposal);
 
   // Starts the review, unless the change only adds users. Call either this or skip(), once.
@@ -29,12 +30,14 @@ class LoginReview {
   [[nodiscard]] std::vector<std::string> wait(const asio::io_context& core) const;
 
  private:
-  using Users = std::set<std::string, std::less<>>;
-
   Reply<RevocationCounts> reply_;
-  std::shared_ptr<Users> removed_ = std::make_shared<Users>();
+  std::shared_ptr<UserNames> removed_ = std::make_shared<UserNames>();
   bool discards_queues_ = false;
   bool keeps_passwords_ = false;  // Whether all earlier passwords are known to stay valid.
 };
+
+// Lets a new primary complete the removal of users that its start or an earlier primary has begun,
+// before it handles any client or timer. Logs the counts.
+void finish_open_removal(BrokerContext& context, Logger& log);
 
 }  // namespace tandemq

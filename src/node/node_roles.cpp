@@ -7,6 +7,7 @@
 #include "config/sync_policy.hpp"
 #include "journal/config_entries.hpp"
 #include "net/bridge_session.hpp"
+#include "node/login_review.hpp"
 #include "node/node.hpp"
 #include "os/entropy.hpp"
 
@@ -147,8 +148,7 @@ Result<void> Node::lead() {
   feed_->set_recent_bytes(primary_->buffers().recent_log_bytes);
   BrokerContext& context = primary_->broker().context();
   set_up_broker(context);
-  primary_->start(now);
-  for (const ConfigPut& put : first->puts) Step(context, now, primary_->effects()).apply(put);
+  primary_->start(now, first->puts);
   if (Step step(context, now, primary_->effects()); first->bridges)
     for (const std::string& line : set_bridges(step, *first->bridges))
       log_->info("start: {}", line);
@@ -168,6 +168,7 @@ Result<void> Node::lead() {
           data_.restored ? "the data come from a backup: the original may be connected"
                          : "the other site may be connected with it",
           shell_argument(name));
+  finish_open_removal(context, *log_);
   // The term is on the disk before anything is done in it (invariant I2).
   const auto record = primary_->seal(now);
   data_.store->append({&*record, 1});

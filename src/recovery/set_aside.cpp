@@ -100,7 +100,7 @@ void survey_record(TailSurvey& survey, const OpenedRecord& record) {
   for (const Mutation& mutation : record.mutations) {
     if (std::holds_alternative<Discarded>(mutation)) continue;  // It may make room for a will.
     const auto* const before = std::exchange(last_cleared, std::get_if<WillCleared>(&mutation));
-    if (std::holds_alternative<ConfigPut>(mutation))
+    if (const auto* put = std::get_if<ConfigPut>(&mutation); put && !is_config_note(put->key))
       survey.configures = survey.note.needs_review = true;
     // This may be an expiry, but also a deletion that was acknowledged, and that no replay repeats.
     if (const auto* cleared = std::get_if<RetainedCleared>(&mutation)) {

@@ -323,7 +323,8 @@ void ConfigHistory::delete_oldest(const ConfigVersion& next, ConfigChange& chang
     if (count > kConfigVersionsMax || !keep(*one)) break;
   }
   for (const auto& entry : entries_.snapshot())
-    if (!kept.contains(entry->key)) change.commit.push_back({entry->key, {}});
+    if (!kept.contains(entry->key) && !is_config_note(entry->key))
+      change.commit.push_back({entry->key, {}});
 }
 
 ConfigHistory ConfigHistory::with(const ConfigChange& change,

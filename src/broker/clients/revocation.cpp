@@ -3,28 +3,27 @@
 #include "broker/clients/ending.hpp"
 #include "broker/clients/leave.hpp"
 #include "broker/clients/logins.hpp"
+#include "broker/clients/removed_users.hpp"
+#include "broker/clients/resume_state.hpp"
 #include "broker/clients/will.hpp"
 
 #include <memory>
+#include <string>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
 struct Revocation {
-  std::set<std::string, std::less<>> removed_users;
-  bool discards_queues = false;
+  std::uint64_t config_digest = 0;
+  bool removes_users = false;
+  UserNames kept_users;  // The removed users who still have sessions.
   std::function<void(RevocationCounts)> done;
   RevocationCounts counts;
   std::size_t next_connected = 1;  // The id of the next session whose connection is checked.
   std::string last_will;           // The client id of the last will that was checked.
   std::size_t next_offline = 1;    // The id of the next session whose owner is checked.
 };
-
-// A user who remains in another listener's password file keeps its sessions and wills.
-bool is_user_gone(const Step& step, const Revocation& work, const std::string& user) {
-  return work.removed_users.contains(user) && !step.context.policy.access->lists_user(user);
-}
 
 // The next three functions each check one item, and return false if none is left.
 bool revoke_next_connection(Step& step, Revocation& work) {
@@ -33,7 +32,7 @@ bool revoke_next_connection(Step& step, Revocation& work) {
       step.context.clients.connections.of(static_cast<SessionId>(work.next_connected++));
   if (connection == nullptr || !is_login_revoked(step, *connection)) return true;
   if (step.context.policy.config.auth.keep_connections &&
-      !work.removed_users.contains(connection->user_name)) {
+      !is_in_removal(step.state, connection->user_name)) {
     ++work.counts.kept;
   } else {
     ++work.counts.disconnected;
@@ -44,28 +43,29 @@ bool revoke_next_connection(Step& step, Revocation& work) {
 
 bool revoke_next_will(Step& step, Revocation& work) {
   const auto next = step.state.wills().upper_bound(work.last_will);
-  if (work.removed_users.empty() || next == step.state.wills().end()) return false;
+  if (!work.removes_users || next == step.state.wills().end()) return false;
   work.last_will = next->first;
-  const WillSet& will = next->second.will;
-  if (is_user_gone(step, work, will.user_name) && step.connection_of(work.last_will) == nullptr) {
-    step.note_drop(DropReason::not_authorized, 1, work.last_will, will.message->topic);
-    clear_will(step, work.last_will);
-  }
+  if (step.connection_of(work.last_will) == nullptr) discard_revoked_will(step, work.last_will);
   return true;
 }
 
 bool revoke_next_session(Step& step, Revocation& work) {
-  const AuthConfig& auth = step.context.policy.config.auth;
-  if (work.removed_users.empty() || auth.keep_connections || !auth.sessions_by_user ||
-      work.next_offline >= step.state.session_slots())
-    return false;
+  if (!work.removes_users || work.next_offline >= step.state.session_slots()) return false;
   const auto id = static_cast<SessionId>(work.next_offline++);
   const Session* const session = step.state.session(id);
-  if (session == nullptr || !is_user_gone(step, work, session->user_name) ||
-      step.context.clients.connections.of(id) != nullptr)
+  if (session == nullptr || step.context.clients.connections.of(id) != nullptr) return true;
+  const std::string& user = session->user_name;
+  if (!is_user_gone(step.context, user)) {
+    if (has_outlived_user(step.context, *session)) work.kept_users.insert(user);
     return true;
-  if (session->outgoing.size() > 0 && !work.discards_queues) {
+  }
+  resume_client(step, session->client_id);  // After a takeover, it may still count as connected.
+  const AuthConfig& auth = step.context.policy.config.auth;
+  if (auth.keep_connections || !auth.sessions_by_user) {
+    work.kept_users.insert(user);
+  } else if (session->outgoing.size() > 0 && !loses_queues(step.state, user)) {
     ++work.counts.kept_sessions;
+    work.kept_users.insert(user);
   } else {
     ++work.counts.sessions;
     end_session(step, id, DropReason::session_ended);
@@ -73,22 +73,31 @@ bool revoke_next_session(Step& step, Revocation& work) {
   return true;
 }
 
-// Wills go before sessions, because the end of a session publishes its will.
+// Starts the checks from the beginning, for the configuration that is in the log now.
+void restart_checks(const State& state, Revocation& work) {
+  work.config_digest = state.config().digest();
+  work.removes_users = has_open_removal(state);
+  work.next_connected = work.next_offline = 1;
+  work.last_will.clear();
+  work.counts.kept = work.counts.kept_sessions = 0;
+}
+
 void continue_revocation(Step& step, const std::shared_ptr<Revocation>& work) {
+  // Another change may have added users to the removal between two slices.
+  if (work->config_digest != step.state.config().digest()) restart_checks(step.state, *work);
   while (revoke_next_connection(step, *work) || revoke_next_will(step, *work) ||
          revoke_next_session(step, *work))
     if (step.must_yield())
       return step.run_or_defer([work](Step& later) { continue_revocation(later, work); });
+  if (work->removes_users) end_removal(step, work->kept_users);
   work->done(work->counts);
 }
 
 }  // namespace
 
-void revoke_logins(Step& step, std::set<std::string, std::less<>> removed_users,
-                   bool discards_queues, std::function<void(RevocationCounts)> done) {
+void revoke_logins(Step& step, std::function<void(RevocationCounts)> done) {
   const auto work = std::make_shared<Revocation>();
-  work->removed_users = std::move(removed_users);
-  work->discards_queues = discards_queues;
+  restart_checks(step.state, *work);
   work->done = std::move(done);
   step.run_or_defer([work](Step& later) { continue_revocation(later, work); });
 }

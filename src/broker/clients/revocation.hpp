@@ -6,8 +6,6 @@
 
 #include <cstddef>
 #include <functional>
-#include <set>
-#include <string>
 
 namespace tandemq {
 
@@ -18,12 +16,9 @@ struct RevocationCounts {
   std::size_t kept_sessions = 0;  // Those that stay because they have messages.
 };
 
-// Disconnects the clients whose logins are no longer valid, discards the waiting wills and the
-// sessions of `removed_users`, and then calls `done`. Work that exceeds the time slice is deferred,
-// so no packet of a revoked client is handled in the meantime. A session with messages ends only
-// with `discards_queues`, because a truncated password file must lose nothing that was
-// acknowledged.
-void revoke_logins(Step& step, std::set<std::string, std::less<>> removed_users,
-                   bool discards_queues, std::function<void(RevocationCounts)> done);
+// Disconnects the clients whose logins are no longer valid, discards the wills and the sessions of
+// the users in begin_removal(), and then calls `done`. Work that exceeds the time slice is
+// deferred, so no packet of a revoked client is handled in the meantime.
+void revoke_logins(Step& step, std::function<void(RevocationCounts)> done);
 
 }  // namespace tandemq

@@ -4,6 +4,7 @@
 #include "base/excerpt.hpp"
 #include "base/utf8.hpp"
 #include "broker/bridging/site.hpp"
+#include "broker/clients/removed_users.hpp"
 #include "broker/messages/retain.hpp"
 #include "broker/messages/route.hpp"
 #include "broker/sparkplug/sparkplug_takeover.hpp"
@@ -121,7 +122,18 @@ void keep_to_limits(Step& step, const std::string& client_id, Message& will) {
 
 }  // namespace
 
+// Makes no dead letter, because that would publish the payload after all.
+bool discard_revoked_will(Step& step, std::string_view client_id) {
+  const WillSet& will = step.state.wills().find(client_id)->second.will;
+  if (!is_user_gone(step.context, will.user_name)) return false;
+  note_fate(step, will, Fate::refused);
+  step.note_drop(DropReason::not_authorized, 1, client_id, will.message->topic);
+  clear_will(step, client_id);
+  return true;
+}
+
 void publish_will(Step& step, std::string_view client_id) {
+  if (discard_revoked_will(step, client_id)) return;
   const WillSet will = step.state.wills().find(client_id)->second.will;
   note_fate(step, will,
             is_waiting(step.context, will) ? Fate::published_after_takeover : Fate::published);

@@ -18,6 +18,9 @@ mqtt::ReasonCode will_error(const BrokerContext& context, const LimitsConfig& of
 void set_will(Step& step, Connection& connection, const mqtt::Will& will);
 // Publishes the client's stored will now if `at` has passed, and otherwise sets a timer for it.
 void schedule_will(Step& step, std::string_view client_id, Instant at);
+// Discards the client's stored will, which must exist, if its user has been removed. Returns
+// whether it did.
+bool discard_revoked_will(Step& step, std::string_view client_id);
 // Removes the client's stored will, which must exist, and routes it if the access rules allow.
 void publish_will(Step& step, std::string_view client_id);
 // Publishes the client's will, if any, without further Will Delay because its session has ended.

@@ -1,6 +1,7 @@
 #include "broker/sparkplug/sparkplug_takeover.hpp"
 
 #include "base/excerpt.hpp"
+#include "broker/clients/removed_users.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/route.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
@@ -274,7 +275,7 @@ void note_death_for_hosts(Step& step, const Message& death) {
 
 void publish_owed_death(Step& step, const Connection& ended) {
   if (step.state.sparkplug_notes().empty() || ended.bridge ||
-      step.state.wills().contains(ended.client_id))
+      step.state.wills().contains(ended.client_id) || is_user_gone(step.context, ended.user_name))
     return;
   const auto node = step.context.sparkplug.by_connection.find(ended.id);
   if (node == step.context.sparkplug.by_connection.end()) return;

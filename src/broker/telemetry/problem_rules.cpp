@@ -312,6 +312,11 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Its certificate {detail}, and after that it cannot connect again.",
      "Install a new certificate on the device. 'tandemqctl --json clients list' gives the dates "
      "of all connected devices."},
+    {Kind::orphaned_session, "orphaned_session", 1, 1min, 10min,
+     "Its user '{other}' no longer exists, but its session still queues messages ({detail} so "
+     "far).",
+     "Add the user again. If the client is gone for good, delete its session with these messages: "
+     "tandemqctl sessions delete {subject argument}"},
     {Kind::queue_near_limit, "queue_near_limit", 1, 1min, 1min,
      "Its queue is filling up: {detail}.",
      "Reconnect this client. If it is gone for good, delete its session with these messages: "

@@ -101,6 +101,7 @@ enum class ProblemKind : std::uint8_t {
   slow_reader,
   too_large,
   device_certificate,
+  orphaned_session,
   queue_near_limit,
   connections_near_limit,  // A node.
   certificate_expiring,    // A listener.

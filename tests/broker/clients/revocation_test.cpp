@@ -1,11 +1,13 @@
 #include "broker/clients/revocation.hpp"
 
+#include "broker/clients/removed_users.hpp"
 #include "tests/broker/lab.hpp"
 
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 using namespace tandemq;
 
@@ -28,12 +30,12 @@ Client& join_with_old_password(Lab& lab, mqtt::Connect packet) {
 // Applies the rules with time slices that end after every item.
 RevocationCounts revoke_in_slices(Lab& lab, Policy rules, const char* removed_user = nullptr) {
   lab.primary().broker().replace_users(std::make_shared<const Access>(std::move(rules)));
-  std::set<std::string, std::less<>> removed;
-  if (removed_user != nullptr) removed.emplace(removed_user);
   std::optional<RevocationCounts> result;
   lab.context().ongoing.slice_is_over = [] { return true; };
   Step step(lab.context(), lab.now, lab.primary().effects());
-  revoke_logins(step, removed, true, [&result](RevocationCounts counts) { result = counts; });
+  if (removed_user != nullptr)
+    step.apply(begin_removal(lab.state().config(), {removed_user}, true));
+  revoke_logins(step, [&result](RevocationCounts counts) { result = counts; });
   lab.primary().broker().tick(lab.now, lab.primary().effects());
   CHECK_FALSE(result.has_value());
   while (lab.primary().broker().has_deferred())
@@ -80,4 +82,59 @@ TEST_CASE("a deleted user loses its sessions and its delayed wills") {
   CHECK(watcher.next().empty());
   CHECK(lab.state().session_count() == 1);
   CHECK(lab.drops(DropReason::not_authorized) == 2);
+}
+
+TEST_CASE("a removal that a crash interrupts after any slice publishes no will, and is completed") {
+  const Policy without_bob = policy_with_login("ann", "hers");
+  for (const bool discards_queues : {false, true}) {
+    bool is_done = false;
+    for (int slices = 0; !is_done; ++slices) {
+      CAPTURE(slices);
+      Config config = quiet();
+      config.mqtt.will_grace = {};
+      Lab lab(config, without_bob);
+      Broker& broker = lab.primary().broker();
+      broker.replace_users(std::make_shared<const Access>(policy_with_login("bob", "old")));
+      join_with_old_password(lab, with_will(v5("clean"), will("will/a", "now", 0)));
+      join_with_old_password(lab, with_will(v5("offline", 100), will("will/b", "late", 10))).lose();
+      join_with_old_password(lab, v5("waiting", 100)).subscribe("orders", 1);
+      lab.join(v5("sender")).publish("orders", "x", 1);
+
+      broker.replace_users(std::make_shared<const Access>(without_bob));
+      lab.context().ongoing.slice_is_over = [] { return true; };
+      Step step(lab.context(), lab.now, lab.primary().effects());
+      step.apply(begin_removal(lab.state().config(), {"bob"}, discards_queues));
+      revoke_logins(step, [&is_done](RevocationCounts) { is_done = true; });
+      for (int i = 0; i < slices; ++i) broker.tick(lab.now, lab.primary().effects());
+      lab.context().ongoing.deferred.clear();
+      lab.context().ongoing.slice_is_over = nullptr;
+      lab.advance(100ms);
+      const std::uint64_t dropped = lab.drops(DropReason::not_authorized);
+      lab.restart();
+
+      CHECK(has_open_removal(lab.state()) == !is_done);
+      revoke_in_slices(lab, without_bob);
+      CHECK_FALSE(has_open_removal(lab.state()));
+      CHECK(dropped + lab.drops(DropReason::not_authorized) == 2);
+      CHECK(lab.state().wills().empty());
+      CHECK(lab.state().find_session("offline") == nullptr);
+      const Session* const kept = lab.state().find_session("waiting");
+      REQUIRE((kept == nullptr) == discards_queues);
+      if (kept != nullptr) CHECK(has_outlived_user(lab.context(), *kept));
+    }
+  }
+}
+
+TEST_CASE("a removal has exactly the users that were added to it") {
+  const std::vector<std::string> names{"b", "a", "ab", "a b", "\xC3\xA4", std::string(40, 'a')};
+  for (unsigned chosen = 0; chosen < 1U << names.size(); ++chosen) {
+    const auto is_chosen = [chosen](std::size_t i) { return (chosen >> i & 1U) != 0; };
+    State state;
+    for (std::size_t i = 0; i < names.size(); ++i)
+      if (is_chosen(i)) state.apply(begin_removal(state.config(), {names[i]}, false));
+    for (std::size_t i = 0; i < names.size(); ++i)
+      CHECK(is_in_removal(state, names[i]) == is_chosen(i));
+    CHECK_FALSE(is_in_removal(state, ""));
+    CHECK_FALSE(is_in_removal(state, "a\nb"));
+  }
 }

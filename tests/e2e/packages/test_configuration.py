@@ -1,9 +1,12 @@
 """On booted machines, docs/start.md makes a pair. /etc/tandemq of both nodes then follows the log,
 and a refused reload fails."""
 
+from support import wire
+from support.client import Client
 from support.first_pages import type_tutorial
 from support.netns import VIP
 from support.pairing import ONE_PAIR_AT_A_TIME, PASSWORD, SETTINGS, serves
+from support.sessions import keep
 from support.upgrades import await_in_sync
 from support.wait import wait_until
 
@@ -18,6 +21,30 @@ def await_same(path, one, other):
                f"{path} to be the same", other.text)
 
 
+def remove_a_user_while_stopped(a, b):
+    """Its will and its empty session go, and its session with a message becomes a problem."""
+    a.run("tandemqctl", "passwd", "set", "dora", input=PASSWORD)
+    login = {"user": "dora", "password": PASSWORD, **keep(wire.V5, 3600)}
+    with a.network.inside("client"):
+        wait_until(lambda: serves(VIP), "the virtual IP", a.text)
+        with Client(1883, host=VIP) as waiting, Client(1883, host=VIP) as empty:
+            waiting.connect("waiting", **login)
+            waiting.subscribe(("orders", 1))
+            will = wire.Will("gone/dora", retain=True, props={"will_delay": 3600})
+            empty.connect("empty", will=will, **login)
+            empty.publish("orders", b"x", 1)
+    for node in (b, a):
+        node.run("systemctl", "stop", "tandemq")
+    a.run("sed", "-i", "/^dora:/d", USERS)
+    for node in (a, b):
+        node.run("systemctl", "start", "tandemq")
+    await_in_sync(a, b)
+    wait_until(lambda: "orphaned_session" in a.run("tandemqctl", "--json", "problems"),
+               "the problem", a.text)
+    assert "empty" not in a.run("tandemqctl", "sessions", "list")
+    assert "gone/dora" in a.run("tandemqctl", "drops")
+
+
 def test_the_tutorial_makes_a_pair_whose_files_follow_the_log(machines):
     a, b = machines("a", "b")
     type_tutorial(a, b)
@@ -28,6 +55,8 @@ def test_the_tutorial_makes_a_pair_whose_files_follow_the_log(machines):
         b.run("tandemqctl", "passwd", "set", user, input=PASSWORD)
     await_same(USERS, b, a)
     assert a.run("stat", "-c", "%U %a", USERS).strip() == "tandemq 600"
+
+    remove_a_user_while_stopped(a, b)
 
     # An edit on each machine in turn: the second one builds on the first.
     a.write(ACL, STRICT_RULES)
