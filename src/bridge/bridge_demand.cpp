@@ -1,9 +1,5 @@
 #include "bridge/bridge_demand.hpp"
 
-#include "bridge/bridge_topics.hpp"
-
-#include <algorithm>
-
 namespace tandemq {
 namespace {
 
@@ -24,43 +20,47 @@ std::string acceptable(std::string_view filter) {
   return std::string(filter);
 }
 
+// Returns the incoming lines with or without `demand`. They get the direction `both`, so that the
+// filters of either side can be indexed.
+std::vector<BridgeTopic> incoming_rows(std::vector<BridgeTopic> rows, bool demand) {
+  std::erase_if(
+      rows, [demand](const BridgeTopic& row) { return !comes_in(row) || row.demand != demand; });
+  for (BridgeTopic& row : rows) row.direction = BridgeDirection::both;
+  return rows;
+}
+
 }  // namespace
 
-BridgeDemand::BridgeDemand(const std::vector<BridgeTopic>& topics) {
-  for (const BridgeTopic& topic : topics) {
-    if (topic.demand) lines_.push_back({topic, {}});
-    if (!topic.demand && comes_in(topic)) fixed_.push_back(topic.remote_prefix + topic.filter);
-  }
-}
+BridgeDemand::BridgeDemand(const std::vector<BridgeTopic>& topics)
+    : demand_rows_(incoming_rows(topics, true)), fixed_rows_(incoming_rows(topics, false)) {}
 
 bool BridgeDemand::want(std::string_view local_filter) {
   if (const auto shared = split_shared(local_filter)) local_filter = shared->filter;
   bool changed = false;
-  for (Line& line : lines_) {
-    const BridgeTopic& topic = line.topic;
+  for (const BridgeTopic* row : by_local_filter_.overlapping_rows(local_filter)) {
+    const BridgeTopic& topic = *row;
     const auto here = intersection(topic.local_prefix + topic.filter, local_filter);
     if (!here || !here->starts_with(topic.local_prefix)) continue;
-    changed |= add(line, acceptable(topic.remote_prefix + here->substr(topic.local_prefix.size())));
+    changed |=
+        add(topic, acceptable(topic.remote_prefix + here->substr(topic.local_prefix.size())));
   }
   return changed;
 }
 
 bool BridgeDemand::keep(std::string_view remote_filter) {
   bool changed = false;
-  for (Line& line : lines_) changed |= add(line, remote_filter);
+  for (const BridgeTopic* row : by_remote_filter_.overlapping_rows(remote_filter))
+    changed |= add(*row, remote_filter);
   return changed;
 }
 
-bool BridgeDemand::add(Line& line, std::string_view remote_filter) const {
-  const std::string whole = line.topic.remote_prefix + line.topic.filter;
+bool BridgeDemand::add(const BridgeTopic& topic, std::string_view remote_filter) {
+  const std::string whole = topic.remote_prefix + topic.filter;
   const auto filter = intersection(whole, remote_filter);
   if (!filter || filter->empty()) return false;
-  const auto brings_it = [&](const std::string& one) {
-    return intersection(one, *filter) == filter;
-  };
+  Line& line = lines_[&topic];
   // A filter that the last scan did not find is about to be forgotten, so it covers nothing here.
-  if (std::ranges::any_of(fixed_, brings_it) ||
-      line.covers(*filter, scan_ - 1, "", LevelsView(*filter)))
+  if (fixed_.covers(*filter) || line.covers(*filter, scan_ - 1, "", LevelsView(*filter)))
     return false;
   const bool is_new = line.seen.insert_or_assign(*filter, scan_).second;
   if (line.seen.size() > kFiltersMax) line.seen = {{whole, scan_}};
@@ -69,7 +69,7 @@ bool BridgeDemand::add(Line& line, std::string_view remote_filter) const {
 
 bool BridgeDemand::end_scan() {
   std::size_t forgotten = 0;
-  for (Line& line : lines_)
+  for (auto& [row, line] : lines_)
     forgotten += std::erase_if(
         line.seen, [this](const auto& one) { return scan_ - one.second >= kScansKept; });
   ++scan_;
@@ -78,9 +78,9 @@ bool BridgeDemand::end_scan() {
 
 DemandedFilters BridgeDemand::filters() const {
   DemandedFilters all;
-  for (const Line& line : lines_)
+  for (const auto& [row, line] : lines_)
     for (const auto& [filter, scan] : line.seen)
-      if (!line.covers(filter, 0, "", LevelsView(filter))) all.emplace(filter, line.topic.qos);
+      if (!line.covers(filter, 0, "", LevelsView(filter))) all.emplace(filter, row->qos);
   return all;
 }
 

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "bridge/bridge_settings.hpp"
+#include "bridge/bridge_topics.hpp"
 #include "topic/name.hpp"
 
 #include <cstddef>
@@ -29,6 +30,8 @@ class BridgeDemand {
   static constexpr std::uint64_t kScansKept = 3;
 
   explicit BridgeDemand(const std::vector<BridgeTopic>& topics);
+  BridgeDemand(const BridgeDemand&) = delete;  // The indexes refer to the other members.
+  BridgeDemand& operator=(const BridgeDemand&) = delete;
 
   // These three return true if filters() may have changed.
   // Adds the remote filters that a local client's valid, possibly shared, subscription needs.
@@ -45,7 +48,6 @@ class BridgeDemand {
 
  private:
   struct Line {
-    BridgeTopic topic;
     // The remote filters, each with the number of the last scan that found it.
     std::map<std::string, std::uint64_t, std::less<>> seen;
 
@@ -56,10 +58,14 @@ class BridgeDemand {
                               const std::string& prefix, LevelsView rest) const;
   };
 
-  bool add(Line& line, std::string_view remote_filter) const;
+  bool add(const BridgeTopic& topic, std::string_view remote_filter);
 
-  std::vector<Line> lines_;
-  std::vector<std::string> fixed_;  // The remote filters of incoming lines without `demand`.
+  const std::vector<BridgeTopic> demand_rows_;
+  const std::vector<BridgeTopic> fixed_rows_;  // The incoming lines without `demand`.
+  const BridgeLineIndex by_local_filter_{demand_rows_, BridgeDirection::out};
+  const BridgeLineIndex by_remote_filter_{demand_rows_, BridgeDirection::in};
+  const BridgeLineIndex fixed_{fixed_rows_, BridgeDirection::in};
+  std::map<const BridgeTopic*, Line> lines_;  // The keys point into `demand_rows_`.
   std::uint64_t scan_ = 1;
 };
 

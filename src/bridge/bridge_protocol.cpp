@@ -197,8 +197,7 @@ bool BridgeProtocol::is_own(const mqtt::Publish& packet) {
   if (packet.retain && compare_.repeats.erase(BridgeEchoes::digest_of(packet)) > 0) return true;
   // Such a broker gets a SUBSCRIBE on each connection, and sets RETAIN only in response to it.
   if (packet.retain && limits_.hides_session && !options_.dialect.announces_bridge)
-    if (const auto topic = to_local_topic(settings_.topics, packet.topic);
-        topic && goes_out(*topic->row))
+    if (const auto topic = incoming_.translate(packet.topic); topic && goes_out(*topic->row))
       return true;
   return options_.echoes != nullptr && options_.echoes->is_echo(packet);
 }
@@ -248,7 +247,7 @@ void BridgeProtocol::on_remote_publish(mqtt::Publish&& packet) {
     drop(packet.topic, "it came from the other site, and its topic or its properties are invalid");
     return acknowledge_remote(packet);
   }
-  auto topic = to_local_topic(settings_.topics, packet.topic);
+  auto topic = incoming_.translate(packet.topic);
   strip_connection_properties(packet.properties);
   if (topic) packet.topic = std::move(topic->topic);
   if (!topic) {
@@ -380,7 +379,7 @@ void BridgeProtocol::reject_local(const mqtt::Publish& packet, std::string_view 
 void BridgeProtocol::on_local_publish(mqtt::Publish&& packet) {
   if (congested_ && packet.qos == QoS::at_most_once)
     return drop(packet.topic, "it has QoS 0, and the other site reads too slowly");
-  auto topic = to_remote_topic(settings_.topics, packet.topic);
+  auto topic = outgoing_.translate(packet.topic);
   const std::string before = std::exchange(packet.topic, topic ? std::move(topic->topic) : "");
   packet.retain = packet.retain && limits_.retains;
   strip_connection_properties(packet.properties);
@@ -431,7 +430,7 @@ void BridgeProtocol::transmit(mqtt::Publish&& packet) {
   message_at_ = now_;
   if (packet.qos == QoS::at_most_once) checks_silence_ = true;
   if (options_.suspects != nullptr) options_.suspects->record_sent(packet);
-  if (!is_v5() && options_.echoes != nullptr && to_local_topic(settings_.topics, packet.topic))
+  if (!is_v5() && options_.echoes != nullptr && incoming_.translate(packet.topic))
     options_.echoes->record_sent(packet);
   packets_.remote.emplace_back(std::move(packet));
 }

@@ -21,6 +21,7 @@
 #include "bridge/bridge_copies.hpp"
 #include "bridge/bridge_demand.hpp"
 #include "bridge/bridge_settings.hpp"
+#include "bridge/bridge_topics.hpp"
 #include "mqtt/frame.hpp"
 #include "mqtt/packet.hpp"
 
@@ -322,6 +323,8 @@ class BridgeProtocol {
   void ping();
 
   const BridgeSettings& settings_;
+  BridgeLineIndex incoming_{settings_.topics, BridgeDirection::in};
+  BridgeLineIndex outgoing_{settings_.topics, BridgeDirection::out};
   const BridgeConnectOptions options_;
   const BridgeSession session_;
   const bool joined_;  // Whether the bridge has connected before.

@@ -30,11 +30,15 @@ std::size_t memory_of(const mqtt::Publish& packet) {
          packet.properties.list().capacity() * sizeof(mqtt::Property);
 }
 
-// Returns false if the filter shares topics with a line of QoS 2, or with one that also goes out.
-bool may_come_twice(const BridgeLineIndex& incoming, std::string_view filter) {
-  return std::ranges::none_of(incoming.overlapping_rows(filter), [](const BridgeTopic* row) {
-    return row->qos == 2 || goes_out(*row);
-  });
+// Returns false if one of the lines has QoS 2, or also goes out.
+bool may_come_twice(const BridgeLineIndex::Overlap& lines) {
+  return lines.qos_max < 2 && !lines.has_outgoing;
+}
+
+std::map<std::string, QoS> qos_by_filter(const std::vector<mqtt::SubscribeEntry>& entries) {
+  std::map<std::string, QoS> all;
+  for (const mqtt::SubscribeEntry& entry : entries) all.emplace(entry.filter, entry.qos);
+  return all;
 }
 
 std::string remote_mark(const BridgeSettings& settings, std::string_view filter) {
@@ -62,15 +66,14 @@ std::vector<std::string> marked_remote_filters(const BridgeSettings& settings,
 // a later PINGREQ. They are requested with QoS 0, so that none waits for an acknowledgement.
 void BridgeProtocol::compare() {
   std::vector<mqtt::SubscribeEntry> wanted;
-  const std::vector<mqtt::SubscribeEntry> all = remote_subscriptions();
+  const auto all = qos_by_filter(remote_subscriptions());
   // The other site may have lost retained messages that it was sent.
   const bool again = has_lost_session_;
   for (const BridgeTopic& row : settings_.topics) {
     if (!goes_out(row) || !limits_.retains || !options_.wants_retained) continue;
     const std::string filter = row.remote_prefix + row.filter;
-    const bool comes = row.direction == BridgeDirection::both &&
-                       std::ranges::count(all, filter, &mqtt::SubscribeEntry::filter) > 0 &&
-                       !denied_.contains(filter);
+    const bool comes =
+        row.direction == BridgeDirection::both && all.contains(filter) && !denied_.contains(filter);
     const bool was_sent =
         session_.filters.contains(local_mark(settings_, row.local_prefix + row.filter));
     if (was_sent ? !again : !comes) continue;
@@ -106,7 +109,7 @@ void BridgeProtocol::on_packet_while_comparing(mqtt::Packet&& packet) {
 
 void BridgeProtocol::record_retained(mqtt::Publish&& message) {
   compare_.more = true;
-  auto name = to_local_topic(settings_.topics, message.topic);
+  auto name = incoming_.translate(message.topic);
   if (!name) return;
   if (compare_.topics_bytes <= options_.bounds.comparison &&
       compare_.request.remote_topics.insert(name->topic).second) {
@@ -115,12 +118,11 @@ void BridgeProtocol::record_retained(mqtt::Publish&& message) {
   }
   // Keep the message only for a new topic line. Otherwise it may also be arriving with a higher
   // QoS, or its deletion may be queued locally.
-  const auto is_new = [&](const BridgeTopic& row) {
-    const std::string filter = row.local_prefix + row.filter;
-    return row.direction == BridgeDirection::both && matches(filter, name->topic) &&
-           !session_.filters.contains(local_mark(settings_, filter));
+  const auto is_new = [&](const BridgeTopic* row) {
+    return row->direction == BridgeDirection::both &&
+           !session_.filters.contains(local_mark(settings_, row->local_prefix + row->filter));
   };
-  if (std::ranges::none_of(settings_.topics, is_new)) return;
+  if (std::ranges::none_of(outgoing_.overlapping_rows(name->topic), is_new)) return;
   compare_.remote_messages_bytes += kNodeBytes + name->topic.size() + memory_of(message);
   if (compare_.remote_messages_bytes > options_.bounds.comparison)
     return drop(name->topic,
@@ -186,25 +188,27 @@ std::vector<mqtt::SubscribeEntry> BridgeProtocol::remote_subscriptions() {
 // arrived.
 void BridgeProtocol::restore_remote_subscriptions(bool session_present) {
   std::vector<mqtt::SubscribeEntry> wanted = remote_subscriptions();
+  const auto fixed = qos_by_filter(wanted);
+  const std::set<std::string> compared(compare_.subscribed.begin(), compare_.subscribed.end());
+  std::set<std::string> kept;
   std::vector<std::string> old;
-  const BridgeLineIndex incoming(settings_.topics, BridgeDirection::in);
   for (const std::string& filter : marked_remote_filters(settings_, session_)) {
     if (!session_present) break;
-    const auto is_it = [&](const mqtt::SubscribeEntry& entry) { return entry.filter == filter; };
-    const auto fixed = std::find_if(wanted.begin(), wanted.end(), is_it);
-    const bool is_fixed = fixed != wanted.end();
+    const bool is_fixed = fixed.contains(filter);
     // Retained messages that were published with QoS 0 were not queued for the bridge.
-    if (is_fixed && may_come_twice(incoming, filter))
-      stale_.push_back({filter, fixed->qos, true, true, 0});
-    const bool again = is_v5() || std::ranges::count(compare_.subscribed, filter) > 0;
+    if (is_fixed && may_come_twice(incoming_.overlap_of(filter)))
+      stale_.push_back({filter, fixed.at(filter), true, true, 0});
+    const bool again = is_v5() || compared.contains(filter);
     if (!is_fixed && demand_.wanted.empty()) {
       old.push_back(filter);
     } else if (!is_fixed || !again) {  // follow_demand() decides about those that are not fixed.
-      std::erase_if(wanted, is_it);
+      kept.insert(filter);
       remote_filters_.insert(filter);
     }
   }
-  std::erase_if(wanted, [this](const auto& one) { return denied_.contains(one.filter); });
+  std::erase_if(wanted, [&](const mqtt::SubscribeEntry& entry) {
+    return kept.contains(entry.filter) || denied_.contains(entry.filter);
+  });
   subscribe_remote(std::move(wanted));
   unsubscribe_remote(old);
 }
@@ -226,9 +230,9 @@ void BridgeProtocol::follow_demand() {
   if (!added.empty()) return subscribe_remote(std::move(added), true);
   demand_.changed = false;
 
-  const auto is_old = [&, fixed = remote_subscriptions()](const std::string& filter) {
-    return !demand_.wanted.contains(filter) &&
-           std::ranges::count(fixed, filter, &mqtt::SubscribeEntry::filter) == 0;
+  const auto is_old = [&,
+                       fixed = qos_by_filter(remote_subscriptions())](const std::string& filter) {
+    return !demand_.wanted.contains(filter) && !fixed.contains(filter);
   };
   std::erase_if(denied_, is_old);
   std::erase_if(demand_.subscribed, is_old);
@@ -261,13 +265,12 @@ void BridgeProtocol::unsubscribe_remote(const std::vector<std::string>& filters)
 
 // Gives overlapping filters the same QoS and an identifier each, for BridgeCopies.
 void BridgeProtocol::subscribe_remote(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand) {
-  const BridgeLineIndex incoming(settings_.topics, BridgeDirection::in);
   std::vector<mqtt::SubscribeEntry> others;
   for (mqtt::SubscribeEntry& one : wanted) {
-    const auto rows = incoming.overlapping_rows(one.filter);
-    const bool overlaps = rows.size() > 1;
+    const BridgeLineIndex::Overlap overlap = incoming_.overlap_of(one.filter);
+    const bool overlaps = overlap.lines > 1;
     if (overlaps && limits_.subscription_ids)
-      for (const BridgeTopic* row : rows) one.qos = std::max(one.qos, static_cast<QoS>(row->qos));
+      one.qos = std::max(one.qos, static_cast<QoS>(overlap.qos_max));
     if (overlaps && !on_demand && limits_.subscription_ids) {
       send_subscribe({one}, BridgeCopies::identifier_of(one.filter));
       continue;
@@ -368,6 +371,8 @@ void BridgeProtocol::join_local() {
   if (!settings_.clean_session) marks.push_back(client_of(settings_) + "/joined");
   if (lacks_qos2_) marks.push_back(client_of(settings_) + "/qos1");
   mqtt::Subscribe fetched;  // Marks that follow the retained messages fetched from the other site.
+  const std::set<std::string> compared(compare_.request.filters.begin(),
+                                       compare_.request.filters.end());
   for (mqtt::SubscribeEntry& one : wanted.entries) {
     // Keep at least QoS 1, so that messages are still queued. Do not lower the QoS while the lack
     // of QoS 2 is only a guess.
@@ -375,7 +380,7 @@ void BridgeProtocol::join_local() {
       one.qos = std::min(one.qos, QoS::at_least_once);
     std::string mark = local_mark(settings_, one.filter);
     // Retained messages are sent once. Retain Handling 1 lets an interrupted delivery continue.
-    const bool is_compared = std::ranges::count(compare_.request.filters, one.filter) > 0;
+    const bool is_compared = compared.contains(one.filter);
     const bool has_begun = session_.filters.contains(mark);
     const bool continues = has_begun && !is_compared && session_.filters.contains(one.filter);
     one.retain_handling = continues ? 1 : has_begun || is_compared ? 2 : 0;

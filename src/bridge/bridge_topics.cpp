@@ -4,6 +4,7 @@
 #include "base/utf8.hpp"
 #include "topic/name.hpp"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -50,7 +51,7 @@ std::optional<CarriedTopic> to_local_topic(const std::vector<BridgeTopic>& rows,
 }
 
 BridgeLineIndex::BridgeLineIndex(const std::vector<BridgeTopic>& rows, BridgeDirection direction)
-    : is_outgoing_(direction == BridgeDirection::out), branches_(1) {
+    : rows_(rows), is_outgoing_(direction == BridgeDirection::out), branches_(1) {
   for (const BridgeTopic& row : rows) {
     if (is_outgoing_ ? !goes_out(row) : !comes_in(row)) continue;
     const std::string filter = source_filter(row);
@@ -105,26 +106,55 @@ bool BridgeLineIndex::overlaps(std::string_view filter) const {
   });
 }
 
-bool BridgeLineIndex::carries(std::string_view topic) const {
-  return any_candidate(topic, false, [&](const BridgeTopic& row) {
-    return is_outgoing_ ? renamed(topic, row, row.local_prefix, row.remote_prefix).has_value()
-                        : renamed(topic, row, row.remote_prefix, row.local_prefix).has_value();
+std::optional<CarriedTopic> BridgeLineIndex::translate(std::string_view topic) const {
+  constexpr std::size_t kScannedLinesMax = 8;  // A scan of so few lines is as fast as the tree.
+  if (rows_.size() <= kScannedLinesMax)
+    return is_outgoing_ ? to_remote_topic(rows_, topic) : to_local_topic(rows_, topic);
+  std::optional<CarriedTopic> first;
+  any_candidate(topic, false, [&](const BridgeTopic& row) {
+    auto name = is_outgoing_ ? renamed(topic, row, row.local_prefix, row.remote_prefix)
+                             : renamed(topic, row, row.remote_prefix, row.local_prefix);
+    if (name && (!first || &row < first->row)) first = CarriedTopic{std::move(*name), &row};
+    return false;
   });
+  return first;
 }
 
 std::vector<const BridgeTopic*> BridgeLineIndex::overlapping_rows(std::string_view filter) const {
   std::vector<const BridgeTopic*> found;
-  std::set<const BridgeTopic*> seen;
-  const auto add_rows_of = [&](std::string_view other) {
-    any_candidate(other, true, [&](const BridgeTopic& row) {
-      if (intersection(source_filter(row), other) && seen.insert(&row).second)
-        found.push_back(&row);
-      return false;
-    });
-  };
-  add_rows_of(filter);
-  for (std::size_t i = 0; i < found.size(); ++i) add_rows_of(source_filter(*found[i]));
+  any_candidate(filter, true, [&](const BridgeTopic& row) {
+    if (intersection(source_filter(row), filter)) found.push_back(&row);
+    return false;
+  });
   return found;
+}
+
+void BridgeLineIndex::Overlap::add(const Overlap& more) {
+  lines += more.lines;
+  qos_max = std::max(qos_max, more.qos_max);
+  has_outgoing = has_outgoing || more.has_outgoing;
+}
+
+std::size_t BridgeLineIndex::group_of(const BridgeTopic* row) {
+  const auto [entry, is_new] = group_by_row_.emplace(row, groups_.size());
+  if (!is_new) return entry->second;
+  Overlap& group = groups_.emplace_back();
+  for (std::vector<const BridgeTopic*> pending = {row}; !pending.empty();) {
+    const BridgeTopic* const member = pending.back();
+    pending.pop_back();
+    group.add({1, member->qos, goes_out(*member)});
+    for (const BridgeTopic* other : overlapping_rows(source_filter(*member)))
+      if (group_by_row_.emplace(other, entry->second).second) pending.push_back(other);
+  }
+  return entry->second;
+}
+
+BridgeLineIndex::Overlap BridgeLineIndex::overlap_of(std::string_view filter) {
+  std::set<std::size_t> groups;
+  for (const BridgeTopic* row : overlapping_rows(filter)) groups.insert(group_of(row));
+  Overlap all;
+  for (const std::size_t group : groups) all.add(groups_[group]);
+  return all;
 }
 
 // The non-characters are U+FDD0 to U+FDEF, and the last two of each plane.

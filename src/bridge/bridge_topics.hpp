@@ -5,6 +5,7 @@
 #include "bridge/bridge_settings.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -35,10 +36,18 @@ std::optional<CarriedTopic> to_local_topic(const std::vector<BridgeTopic>& rows,
 
 // BridgeLineIndex finds the topic lines of one direction without reading them all. It holds the
 // local filters of outgoing lines, or the remote filters of incoming ones. The lines must outlive
-// it.
+// it. The trees in src/topic cannot compare two filters, and RuleTree keeps one line per filter.
 class BridgeLineIndex {
  public:
   using Predicate = std::function<bool(const BridgeTopic&)>;
+  // A summary of lines that share topics.
+  struct Overlap {
+    std::size_t lines = 0;
+    std::uint8_t qos_max = 0;
+    bool has_outgoing = false;
+
+    void add(const Overlap& more);
+  };
 
   // `direction` is either `in` or `out`.
   BridgeLineIndex(const std::vector<BridgeTopic>& rows, BridgeDirection direction);
@@ -47,11 +56,13 @@ class BridgeLineIndex {
   bool covers(std::string_view filter) const;
   // Returns whether any line shares topics with the filter.
   bool overlaps(std::string_view filter) const;
-  // Returns whether any line gives the topic a name on the receiving side.
-  bool carries(std::string_view topic) const;
-  // Returns the lines that share topics with the filter, directly or through another such line.
-  // The filter's own line is included.
+  // Returns the topic's name on the receiving side, or nothing if no line matches it.
+  std::optional<CarriedTopic> translate(std::string_view topic) const;
+  // Returns the lines that share topics with the filter, in any order.
   std::vector<const BridgeTopic*> overlapping_rows(std::string_view filter) const;
+  // Summarises the lines that share topics with the filter, directly or through another such line.
+  // The filter's own line is included.
+  Overlap overlap_of(std::string_view filter);
 
  private:
   struct Branch {
@@ -65,9 +76,14 @@ class BridgeLineIndex {
   // Returns whether `test` holds for a line that may cover the filter or, with `includes_narrower`,
   // may overlap it.
   bool any_candidate(std::string_view filter, bool includes_narrower, const Predicate& test) const;
+  // Returns the index in `groups_` of the lines that are connected to this one by shared topics.
+  std::size_t group_of(const BridgeTopic* row);
 
+  const std::vector<BridgeTopic>& rows_;
   bool is_outgoing_;
   std::vector<Branch> branches_;  // A tree of topic levels, whose root comes first.
+  std::vector<Overlap> groups_;   // The groups that have been needed so far.
+  std::map<const BridgeTopic*, std::size_t> group_by_row_;
 };
 
 // Returns true for text with control characters or Unicode non-characters, which a broker may

@@ -54,7 +54,7 @@ std::string count_without_line(const Outgoing& queue, const BridgeLineIndex& nex
   for (std::size_t i = 0; i < looked_at; ++i) {
     const Delivery delivery = queue[i];
     if (delivery.on_disk()) ++unknown;
-    if (delivery.message() && !next.carries(delivery.message()->topic)) ++count;
+    if (delivery.message() && !next.translate(delivery.message()->topic)) ++count;
   }
   if (unknown > 0) return fmt::format("up to {}", count + unknown);
   return count > 0 ? std::to_string(count) : "";

@@ -49,10 +49,11 @@ TEST_CASE("the index of topic lines agrees with a search of all lines") {
     for (const char* const level : {"/a", "/b", "/", "/+", "/#"})
       if (!filters[i].ends_with('#')) filters.push_back(filters[i] + level);
   for (std::size_t i = 0; i < filters.size(); ++i) {
-    const std::vector<BridgeTopic> rows = {
+    std::vector<BridgeTopic> rows = {
         {filters[i], BridgeDirection::in, 1, "here/", ""},
         {filters[(i * 7 + 5) % filters.size()], BridgeDirection::both, 1, "", ""},
         {"#", BridgeDirection::out, 1, "", ""}};
+    rows.resize(20, rows.back());  // Fewer lines would be scanned.
     const BridgeLineIndex incoming(rows, BridgeDirection::in);
     for (const std::string& filter : filters) {
       CAPTURE(i);
@@ -62,7 +63,8 @@ TEST_CASE("the index of topic lines agrees with a search of all lines") {
       CHECK(incoming.covers(filter) == (first == filter || second == filter));
       CHECK(incoming.overlaps(filter) == (first || second));
       if (has_wildcard(filter)) continue;
-      CHECK(incoming.carries(filter) == to_local_topic(rows, filter).has_value());
+      CHECK(incoming.translate(filter).value_or(CarriedTopic()).row ==
+            to_local_topic(rows, filter).value_or(CarriedTopic()).row);
     }
   }
 }
@@ -77,6 +79,18 @@ TEST_CASE("each of 20,000 topic lines is found in the index") {
     return outgoing.covers(filter) && outgoing.overlapping_rows(filter).size() == 1;
   };
   CHECK(std::ranges::all_of(rows, is_found));
+}
+
+TEST_CASE("20,000 topic lines that one more line overlaps are summarised once") {
+  std::vector<BridgeTopic> rows = {{"#", BridgeDirection::both, 2, "", ""}};
+  for (int i = 0; i < 20'000; ++i)
+    rows.push_back({std::to_string(i), BridgeDirection::in, 1, "", ""});
+  BridgeLineIndex incoming(rows, BridgeDirection::in);
+  const auto overlaps_all = [&](const BridgeTopic& row) {
+    const BridgeLineIndex::Overlap overlap = incoming.overlap_of(row.filter);
+    return overlap.lines == rows.size() && overlap.qos_max == 2 && overlap.has_outgoing;
+  };
+  CHECK(std::ranges::all_of(rows, overlaps_all));
 }
 
 }  // namespace tandemq
