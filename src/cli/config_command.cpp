@@ -50,6 +50,8 @@ int send_edits(const AdminClient& client, const Request& request,
 // Returns the setting's lines for a configuration file, or nothing if it has its default value.
 std::string setting_lines(const std::string& key, const std::string& values) {
   if (values == default_of(*find_option(key))) return {};
+  if (is_ambiguous_zero(*find_option(key), values))
+    return fmt::format("{} = {}\n", key, kNoneValue);
   if (values.empty()) return key + " =\n";
   std::string text;
   for (const std::string_view line : split_lines(values))
@@ -128,6 +130,8 @@ Result<void> add_settings(const std::string& text, const std::string& path,
                      one.key, kConfigFile);
     if (!seen.insert(one.key).second && kind == ItemKind::value)
       return failure("{}: {} is set twice.", one.place, one.key);
+    if (is_ambiguous_zero(*find_option(one.key), one.value))
+      return failure("{}: {}", one.place, ambiguous_zero_error(one.key));
     if (auto set = set_value(config, *find_option(one.key), one.value); !set)
       return failure("{}: {}", one.place, set.error().text);
   }

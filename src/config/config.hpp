@@ -73,6 +73,7 @@ struct Config {
   KubernetesConfig kubernetes;
   // The keys whose values come from environment variables; set by make_config().
   std::vector<std::string> variable_keys;
+  std::vector<std::string> zero_keys{};  // See is_ambiguous_zero(); set by make_config().
 };
 
 // Returns whether a witness is configured: a built-in one, etcd, or a Kubernetes Lease.

@@ -19,6 +19,7 @@ std::vector<ReloadChange> compare(const Config& running, const Config& wanted) {
 Config merged(Config running, const Config& wanted) {
   for (const ConfigOption& option : config_options())
     if (option.reload == ConfigOption::Reload::live) copy_value(wanted, running, option);
+  running.zero_keys = wanted.zero_keys;
   return running;
 }
 

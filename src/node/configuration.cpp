@@ -31,6 +31,8 @@ Result<void> Configuration::open(const Config& config, std::string_view users,
   }
   const LocalConfigRef local = read_local_config(config);
   const ConfigHistory history(entries.snapshot());
+  if (history.newest() == nullptr && !config.zero_keys.empty())
+    return failure(ambiguous_zero_error(config.zero_keys.front()));
   if (auto prepared = prepare_first_users(config, users, history, log); !prepared) return prepared;
   const std::vector<LocalCopy> reviewed = review(*local, history);
   const auto edits = edits_of(reviewed, history, false);
@@ -127,6 +129,13 @@ std::vector<LocalCopy> Configuration::review(const LocalConfig& local,
   std::vector<LocalCopy> reviewed = local.copies;
   const std::lock_guard lock(mutex_);
   copies_.review(reviewed, history, node_);
+  for (LocalCopy& copy : reviewed) {
+    const bool is_new =
+        copy.state == LocalCopy::State::edited || copy.state == LocalCopy::State::conflict;
+    if (!is_new || std::ranges::count(local.config.zero_keys, copy.name) == 0) continue;
+    copy.state = LocalCopy::State::unreadable;
+    copy.error = ambiguous_zero_error(copy.name);
+  }
   return reviewed;
 }
 

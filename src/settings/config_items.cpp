@@ -151,6 +151,7 @@ ItemContents item_settings(const Config& config) {
     if (!is_setting(kind_of_item(option.key)) || !takes_part(config, option.key)) continue;
     std::string lines;
     for (const std::string& value : values_of(config, option)) append_item(lines, value, "\n");
+    if (option.range.has_none && lines == kNoneValue) lines = "0";
     items.emplace(option.key, make_content(std::move(lines)));
   }
   return items;

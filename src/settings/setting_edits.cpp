@@ -22,6 +22,7 @@ Result<void> replace_values(Config& config, const ConfigOption& option,
     // An item has one value on each line, and so has the file that `config export` writes.
     if (value.find_first_of("\r\n") != std::string::npos)
       return failure("A value of {} must not contain a line break.", option.key);
+    if (is_ambiguous_zero(option, trim(value))) return failure(ambiguous_zero_error(option.key));
     if (auto set = set_value(config, option, trim(value)); !set) return set;
   }
   return {};

@@ -36,6 +36,12 @@ std::string number_text(std::uint64_t number, bool is_size) {
   return std::to_string(number);
 }
 
+std::optional<std::uint64_t> number_in(const ConfigRange& range, std::string_view text) {
+  if (range.has_none && text == kNoneValue) return 0;
+  if (range.has_none && text == "unlimited") return range.max;
+  return range.is_size ? parse_size(text) : parse_number<std::uint64_t>(text);
+}
+
 template <class Pointer>
 constexpr bool kIsList = false;
 template <class Item>
@@ -57,7 +63,7 @@ struct Setter {
   }
   template <class Number>
   Result<void> operator()(Number* field) const {
-    const auto number = option.range.is_size ? parse_size(text) : parse_number<std::uint64_t>(text);
+    const auto number = number_in(option.range, text);
     if (!number || *number < option.range.min || *number > option.range.max) return refused();
     *field = static_cast<Number>(*number);
     return {};
@@ -123,6 +129,7 @@ struct Getter {
   std::vector<std::string> operator()(bool* field) const { return {*field ? "true" : "false"}; }
   template <class Number>
   std::vector<std::string> operator()(Number* field) const {
+    if (range.has_none && *field == 0) return {std::string(kNoneValue)};
     return {number_text(*field, range.is_size)};
   }
   template <class Rep, class Unit>
@@ -155,11 +162,13 @@ struct Allowed {
   std::string operator()(bool*) const { return "true or false"; }
   template <class Number>
   std::string operator()(Number*) const {
-    const std::string bounds = fmt::format("from {} to {}", number_text(range.min, range.is_size),
-                                           number_text(range.max, range.is_size));
+    const std::string bounds =
+        fmt::format("from {} to {}", number_text(range.has_none ? 1 : range.min, range.is_size),
+                    number_text(range.max, range.is_size));
+    const char* const words = range.has_none ? "none, unlimited, or " : "";
     if (range.is_size)
-      return fmt::format("a size in bytes {}, also written with K, M, G or T", bounds);
-    return "a number " + bounds;
+      return fmt::format("{}a size in bytes {}, also written with K, M, G or T", words, bounds);
+    return fmt::format("{}a number {}", words, bounds);
   }
   std::string operator()(std::string*) const {
     return range.words.empty() ? "text in UTF-8" : "one of " + join(range.words);
@@ -247,6 +256,15 @@ Result<void> set_value(Config& config, const ConfigOption& option, std::string_v
   return std::visit(Setter{option, value}, option.field(config));
 }
 
+bool is_ambiguous_zero(const ConfigOption& option, std::string_view value) {
+  return option.range.has_none && parse_size(value) == std::uint64_t{0};
+}
+
+std::string ambiguous_zero_error(std::string_view key) {
+  return fmt::format(
+      "{} = 0 is ambiguous. Write 'unlimited' for no limit, or 'none' to allow nothing.", key);
+}
+
 void copy_value(const Config& from, Config& to, const ConfigOption& option) {
   const ConfigField target = option.field(to);
   std::visit([&](auto* source) { *std::get<decltype(source)>(target) = *source; },
@@ -271,6 +289,7 @@ std::string value_of(const Config& config, const ConfigOption& option) {
 }
 
 std::string shown_value(const ConfigOption& option, std::string_view value) {
+  if (is_ambiguous_zero(option, value)) return std::string(kNoneValue);
   return std::string(option.range.is_secret && !value.empty() ? kHiddenValue : value);
 }
 

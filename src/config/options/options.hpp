@@ -33,10 +33,14 @@ struct ConfigRange {
   bool is_size = false;  // Whether the number is in bytes and may end in K, M, G or T.
   std::span<const std::string_view> words;  // The choices, in enum order for an enum.
   bool is_secret = false;                   // Whether the value must never be shown.
+  // Whether 0 allows nothing, unlike in most limits. Operators write `none` for it, and may write
+  // `unlimited` for `max`. The log has the numbers, which earlier versions can read.
+  bool has_none = false;
 };
 
 // The text that is shown in place of a secret value.
 inline constexpr std::string_view kHiddenValue = "(hidden)";
+inline constexpr std::string_view kNoneValue = "none";  // See ConfigRange::has_none.
 
 struct ConfigOption {
   enum class Reload : std::uint8_t { live, after_restart };
@@ -59,6 +63,11 @@ std::string_view nearest_key(std::string_view wrong);
 // Parses the value and sets the option, or appends to it if it is repeatable. The error names the
 // key and the allowed values.
 Result<void> set_value(Config& config, const ConfigOption& option, std::string_view value);
+// Returns whether the value is a 0 that its author may have meant as "no limit". set_value()
+// accepts it, because it may be in effect already; a new one is refused with
+// ambiguous_zero_error().
+bool is_ambiguous_zero(const ConfigOption& option, std::string_view value);
+std::string ambiguous_zero_error(std::string_view key);
 void clear_value(Config& config, const ConfigOption& option);  // Restores the default.
 bool is_repeatable(const ConfigOption& option);
 // Copies the option's value from one Config to the other.
@@ -70,7 +79,8 @@ std::vector<std::string> values_of(const Config& config, const ConfigOption& opt
 // Returns the option's value as shown_value(). The values of a repeatable option are joined by ",
 // ".
 std::string value_of(const Config& config, const ConfigOption& option);
-// Returns a value for an operator or the log: itself, or kHiddenValue for a secret that is set.
+// Returns a value for an operator or the log: itself, kHiddenValue for a secret that is set, or
+// kNoneValue for an ambiguous 0.
 std::string shown_value(const ConfigOption& option, std::string_view value);
 std::string default_of(const ConfigOption& option);
 // Describes the values that the option accepts, such as "a number from 1 to 65535".

@@ -143,12 +143,12 @@ constexpr ConfigOption kLimitOptions[] = {
      "value above 100,000 raises both in proportion."},
     {"limits.max_retained_messages",
      [](Config& c) -> ConfigField { return &c.limits.max_retained_messages; },
-     number(0, 1'000 * kMillion), kLive,
+     with_none(number(0, 1'000 * kMillion)), kLive,
      "The maximum number of retained messages. A message that would exceed it is refused (0x97); a "
      "will is published but not retained."},
     {"limits.max_retained_bytes",
-     [](Config& c) -> ConfigField { return &c.limits.max_retained_bytes; }, size(0, kKilo* kGiga),
-     kLive,
+     [](Config& c) -> ConfigField { return &c.limits.max_retained_bytes; },
+     with_none(size(0, kKilo* kGiga)), kLive,
      "The maximum total size of retained messages, counting payloads, topics and properties. A "
      "message that would exceed it is refused (0x97)."},
     {"limits.max_sessions", [](Config& c) -> ConfigField { return &c.limits.max_sessions; },
@@ -162,7 +162,7 @@ constexpr ConfigOption kLimitOptions[] = {
      "refused if they ask for a new one (0x97). Anonymous clients are not counted. 0 means no "
      "limit."},
     {"limits.max_will_bytes", [](Config& c) -> ConfigField { return &c.limits.max_will_bytes; },
-     size(0, kKilo* kGiga), kLive,
+     with_none(size(0, kKilo* kGiga)), kLive,
      "The maximum total size of all will messages, capped at an eighth of memory.max_bytes. Beyond "
      "that, clients that connect with a will are refused (0x97)."},
     {"limits.max_keepalive_s", [](Config& c) -> ConfigField { return &c.limits.max_keepalive_s; },
@@ -172,9 +172,9 @@ constexpr ConfigOption kLimitOptions[] = {
      "disconnected when idle. 65535 means no limit."},
     {"limits.max_session_expiry_s",
      [](Config& c) -> ConfigField { return &c.limits.max_session_expiry_s; },
-     number(0, 0xFFFF'FFFF), kLive,
+     with_none(number(0, 0xFFFF'FFFF)), kLive,
      "The longest time for which a session is kept after its client disconnects, in seconds. "
-     "4294967295 means no limit."},
+     "4294967295 is the same as unlimited. With none, every session ends with its connection."},
     {"limits.session_expiry_v3_s",
      [](Config& c) -> ConfigField { return &c.limits.session_expiry_v3_s; }, number(0, 0xFFFF'FFFF),
      kLive,

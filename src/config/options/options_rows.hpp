@@ -29,6 +29,10 @@ constexpr ConfigRange number(std::uint64_t min, std::uint64_t max) {
 constexpr ConfigRange size(std::uint64_t min, std::uint64_t max) {
   return {min, max, true, {}};
 }
+constexpr ConfigRange with_none(ConfigRange range) {
+  range.has_none = true;
+  return range;
+}
 constexpr ConfigRange words(std::span<const std::string_view> allowed) {
   return {0, 0, false, allowed};
 }

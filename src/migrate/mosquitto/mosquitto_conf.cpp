@@ -209,8 +209,9 @@ class ConfTranslator {
     }
     const MosquittoValue* expiry = global_.find("persistent_client_expiration");
     if (expiry == nullptr) return;
-    if (const auto seconds = duration_of(expiry->value))
-      return set_number("limits.max_session_expiry_s", *seconds, expiry->place);
+    if (const auto seconds = duration_of(expiry->value))  // Mosquitto takes 0 for "never".
+      return set_number("limits.max_session_expiry_s", *seconds == 0 ? UINT32_MAX : *seconds,
+                        expiry->place);
     note(Kind::left_out,
          expiry->place + "its value is not a number with one of s, h, d, w, m, y; it is left out.");
   }

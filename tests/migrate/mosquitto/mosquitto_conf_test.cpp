@@ -86,6 +86,7 @@ TEST_CASE("numbers, flags and paths reach their keys") {
   CHECK(config.auth.acl_file == "/a/acl");
   CHECK(config.limits.max_session_expiry_s == 172'800);
   CHECK(config_of("persistent_client_expiration 90s\n").limits.max_session_expiry_s == 90);
+  CHECK(config_of("persistent_client_expiration 0d\n").limits.max_session_expiry_s == UINT32_MAX);
 }
 
 TEST_CASE("a limit of 0 is no limit, and a value that is not allowed here is brought near") {
