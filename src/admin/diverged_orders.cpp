@@ -1,5 +1,6 @@
 #include "admin/diverged_orders.hpp"
 
+#include "admin/commands/harm.hpp"
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
@@ -130,6 +131,20 @@ Result<void> dismiss_tail(const std::string& path) {
   return write_note(path, note);
 }
 
+Result<Json> delete_if_confirmed(const std::string& directory, const std::string& name,
+                                 const Json& order) {
+  std::vector<std::string> harm;
+  for (const auto& [path, note] : open_notes(directory))
+    if (path.ends_with("/" + name) && note.messages > 0)
+      harm.push_back(fmt::format("This deletes {} that nobody has replayed or dismissed.",
+                                 plural(note.messages, "acknowledged message")));
+  return check_confirmed(harm, order)
+      .and_then([&] { return delete_diverged(directory, name); })
+      .map([&] {
+        return Json{{"deleted", name}};
+      });
+}
+
 // Returns the member `open` of a report.
 Json describe_open(const std::string& directory) {
   const auto notes = open_notes(directory);
@@ -179,8 +194,7 @@ Result<Json> execute_diverged_order(const DivergedData& data, const Json& order,
   const std::string& directory = data.directory;
   const std::string verb = text_of(order, "verb");
   const std::string name = text_of(order, "name");
-  if (verb == "delete")
-    return delete_diverged(directory, name).map([&] { return Json{{"deleted", name}}; });
+  if (verb == "delete") return delete_if_confirmed(directory, name, order);
   std::vector<std::string> paths;
   if (name.empty()) {
     for (const auto& [path, note] : open_notes(directory)) paths.push_back(path);

@@ -1,5 +1,6 @@
 #include "cli/client.hpp"
 
+#include "admin/commands/harm.hpp"
 #include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/utf8.hpp"
@@ -74,6 +75,18 @@ bool pass_lines(std::string& text, const AdminClient::LineReader& read_line) {
 
 Result<void> AdminClient::run(std::string_view command, const Json& arguments, bool live,
                               const LineReader& read_line) const {
+  auto done = send(command, arguments, live, read_line);
+  if (done || !confirms_ || !done.error().text.ends_with(kForceAdvice)) return done;
+  const std::string& refusal = done.error().text;
+  if (!user_confirms(refusal.substr(0, refusal.size() - kForceAdvice.size()) + "Go ahead?"))
+    return failure("Nothing was changed.");
+  Json forced = arguments;
+  forced["force"] = true;
+  return send(command, forced, live, read_line);
+}
+
+Result<void> AdminClient::send(std::string_view command, const Json& arguments, bool live,
+                               const LineReader& read_line) const {
   constexpr int kHttpOk = 200;
   httplib::Client client(socket_path_, kAnyPort);
   client.set_address_family(AF_UNIX);

@@ -28,6 +28,10 @@ class AdminClient {
   explicit AdminClient(std::string socket_path, Milliseconds timeout = 30s)
       : socket_path_(std::move(socket_path)), timeout_(timeout) {}
 
+  // From now on, asks the user about a command that is refused for its harm, and repeats it with
+  // "force" if the user agrees.
+  void enable_confirmation() { confirms_ = true; }
+
   // Sends a command to the broker, and passes each line of the response to `read_line`. With `live`
   // there is no timeout. Cancelling through `read_line` counts as success.
   Result<void> run(std::string_view command, const Json& arguments, bool live,
@@ -43,8 +47,12 @@ class AdminClient {
   [[nodiscard]] const std::string& socket_path() const { return socket_path_; }
 
  private:
+  Result<void> send(std::string_view command, const Json& arguments, bool live,
+                    const LineReader& read_line) const;
+
   std::string socket_path_;
   Milliseconds timeout_;
+  bool confirms_ = false;
 };
 
 inline constexpr Milliseconds kAdminPollInterval = 50ms;

@@ -1,10 +1,12 @@
 #include "cli/config_command.hpp"
 
+#include "admin/commands/harm.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "cli/config_pull.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
+#include "cli/terminal.hpp"
 #include "config/settings.hpp"
 #include "config/text_files.hpp"
 #include "config/tls/tls_chain.hpp"
@@ -14,7 +16,6 @@
 #include "settings/restrictions.hpp"
 
 #include <filesystem>
-#include <iostream>
 #include <set>
 #include <system_error>
 #include <utility>
@@ -39,7 +40,7 @@ int send_edits(const AdminClient& client, const Request& request,
                const Result<std::vector<ItemEdit>>& edits) {
   if (!edits) return print_error("Nothing was changed. " + edits.error().text);
   Json arguments = Json::object();
-  for (const char* const name : {"author", "dry_run", "if_version"})
+  for (const char* const name : {"author", "dry_run", "force", "if_version"})
     if (request.arguments.contains(name)) arguments[name] = request.arguments[name];
   put_payload(arguments, "payload", encode_edits(*edits));
   return send_change(client, request, "config commit", arguments);
@@ -247,7 +248,8 @@ int run_config_export(const AdminClient& client, const Request& request) {
 // At a terminal, shows the changes first and asks for confirmation.
 int run_config_rollback(const AdminClient& client, const Request& request) {
   Json arguments = request.arguments;
-  if (::isatty(STDIN_FILENO) == 1 && !request.json && !arguments.value("dry_run", false)) {
+  if (::isatty(STDIN_FILENO) == 1 && !request.json && !arguments.value("force", false) &&
+      !arguments.value("dry_run", false)) {
     Json preview = arguments;
     preview["dry_run"] = true;
     auto rows = client.ask_rows("config rollback", preview);
@@ -256,10 +258,9 @@ int run_config_rollback(const AdminClient& client, const Request& request) {
       arguments["if_version"] = rows->back().value("version", 0U);
       rows->pop_back();
       print_rows(request, rows);
-      std::cerr << "Apply these changes? [y/N] " << std::flush;
-      std::string reply;
-      std::getline(std::cin, reply);
-      if (reply != "y" && reply != "yes") return print_error("Nothing was changed.");
+      if (!user_confirms("Apply these changes?")) return print_error("Nothing was changed.");
+      for (const Json& row : *rows)
+        if (text_of(row, "change").starts_with(kHarmPrefix)) arguments["force"] = true;
     }
   }
   return send_change(client, request, "config rollback", arguments);

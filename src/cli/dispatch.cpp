@@ -305,7 +305,8 @@ int run_command(Request request) {
     if (argument.name != "file" || *found != "-")  // "-" is the standard input or output.
       *found = std::filesystem::absolute(found->get<std::string>()).lexically_normal().string();
   }
-  const AdminClient client(socket_of(request));
+  AdminClient client(socket_of(request));
+  if (is_interactive() && !request.json) client.enable_confirmation();
   if (asks_witness_machine(request, client)) return show_witness_machine(request);
   const CliHandler handler = find_cli_handler(request.command->name);
   return handler != nullptr ? handler(client, request)

@@ -1,6 +1,7 @@
 #include "cli/terminal.hpp"
 
 #include "base/platform.hpp"
+#include "base/utf8.hpp"
 
 #include <cstdlib>
 #include <iostream>
@@ -43,6 +44,17 @@ std::string prompt_for(const char* prompt) {
 }
 
 }  // namespace
+
+bool is_interactive() {
+  return ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
+}
+
+bool user_confirms(const std::string& question) {
+  std::cerr << sanitize_lines(question) << " [y/N] " << std::flush;
+  std::string reply;
+  std::getline(std::cin, reply);
+  return reply == "y" || reply == "yes";
+}
 
 Result<std::string> read_password() {
   std::string password;

@@ -13,6 +13,10 @@ namespace tandemq {
 Screen stdout_screen();
 // Returns the name of the user, or under sudo that of the user who ran sudo.
 std::string login_name();
+// Returns whether a person can see a question and answer it.
+bool is_interactive();
+// Prints the question, and returns whether the answer is yes.
+bool user_confirms(const std::string& question);
 // Reads a new password: twice and without echo from a terminal, otherwise the first line of the
 // standard input. Fails if it is empty, or if the two differ.
 Result<std::string> read_password();

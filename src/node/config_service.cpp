@@ -213,8 +213,8 @@ Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
     worker_.post([old = std::move(built)] {});
   };
   if (proposes) {
-    auto proposal =
-        configuration_.propose_at_lead(history, parts_.runner.clock().now(), *parts_.log);
+    auto proposal = configuration_.propose_at_lead(history, parts_.state,
+                                                   parts_.runner.clock().now(), *parts_.log);
     if (proposal) {
       put_in_force(proposal->built);
       for (const Lines* const lines : {&proposal->setting_lines, &proposal->file_lines})
@@ -343,6 +343,8 @@ Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool fo
   if (!view.leads && view.history.newest() == nullptr) edits->clear();
   auto proposal = propose_config({*edits, author, view.now}, local, view.history, view.in_force);
   if (!proposal) return refuse(proposal.error(), !running.managed.empty() && !edits->empty());
+  proposal = check_file_edits(view, std::move(*proposal), force);
+  if (!proposal) return refuse(proposal.error(), true);
   Lines lines;
   for (const ReloadChange& one : compare(running, proposal->built.settings.config))
     lines.push_back(describe_change(one));

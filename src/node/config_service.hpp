@@ -43,6 +43,7 @@ class ConfigService {
     Node& node;
     asio::io_context& io;  // The core thread's event loop.
     Runner& runner;
+    const State& state;
     const ConfigEntries& entries;  // The configuration in the State.
     Configuration& configuration;
     std::shared_ptr<Logger> log;
@@ -66,7 +67,7 @@ class ConfigService {
   void note_lead();
 
   // Rereads this node's configuration files in the background, and applies their edits as a new
-  // version, or nothing on an error. `force` overrides conflicts with the shared configuration.
+  // version, or nothing on an error. `force` overrides conflicts, and accepts harm.
   // `done` gets lines for the operator, or the error.
   void reload(bool force, Done<Lines> done);
   // Ends a reload: applies the managed files without waiting for their next poll. `force` applies
@@ -135,6 +136,13 @@ class ConfigService {
   Result<Rows> change(const View& view, ConfigEdits edits, const Json& arguments);
   Result<Rows> list_outdated(const View& view, const Json& arguments);
 
+  // ---- The worker; config_service_harm.cpp.
+  // Returns a sentence for each kind of harm that the version would do to the stored data.
+  Result<Lines> count_harm(const View& view, const ConfigProposal& proposal);
+  Result<Lines> harm_of_reload(const View& view, const std::vector<LocalCopy>& reviewed);
+  // Fails if the version would do harm. With `force`, adds the harm to its lines instead.
+  Result<ConfigProposal> check_file_edits(const View& view, ConfigProposal proposal, bool force);
+
   // ---- The worker; config_service_managed.cpp.
   // Polls the managed files, and applies those that are due. `stamp` is that of the newest version.
   void check_managed_files(const Config& config, std::uint64_t stamp, ManagedRound& round);
@@ -143,7 +151,7 @@ class ConfigService {
   Result<std::string> apply_managed(const View& view, const std::string& name, ManagedGroup& group,
                                     ManagedRound& round);
   Result<std::string> commit_managed(const View& view, const std::vector<ItemEdit>& edits,
-                                     Lines& lines);
+                                     ManagedRound& round);
 
   const Parts parts_;
   Configuration& configuration_;

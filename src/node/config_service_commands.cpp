@@ -1,5 +1,6 @@
 // ConfigService: the commands about versions of the configuration. The worker runs them.
 #include "admin/commands/admin_call.hpp"
+#include "admin/commands/harm.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/connected_users.hpp"
 #include "base/fmt.hpp"
@@ -78,7 +79,8 @@ Result<ConfigRows> list_items(const ConfigHistory& history, const Json& argument
   });
 }
 
-ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const ConfigHistory& history) {
+ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const ConfigHistory& history,
+                            const ConfigService::Lines& harm) {
   if (history.newest() == nullptr) return {Json{{"note", kNoConfigVersion}}};
   ConfigRows rows;
   for (const LocalCopy& copy : reviewed) {
@@ -105,6 +107,7 @@ ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const Config
       add_diff("", in_force, copy.content);
     }
   }
+  for (const std::string& sentence : harm) rows.push_back({{"note", harm_line(sentence)}});
   if (rows.empty())
     rows.push_back(
         {{"note", fmt::format("The files of this node equal version {}.", history.number())}});
@@ -241,8 +244,11 @@ Result<ConfigRows> ConfigService::execute(const View& view, const ConfigCall& ca
   if (command == "config items") return list_items(view.history, arguments);
   if (command == "config outdated") return list_outdated(view, arguments);
   if (command == "config diff")
-    return review_files(view).map(
-        [&](const auto& reviewed) { return list_differences(reviewed, view.history); });
+    return review_files(view).and_then([&](const std::vector<LocalCopy>& reviewed) {
+      return harm_of_reload(view, reviewed).map([&](const Lines& harm) {
+        return list_differences(reviewed, view.history, harm);
+      });
+    });
   if (!view.leads) return failure(kNotPrimary);
   if (!view.history.is_current(arguments.value("if_version", view.history.number()),
                                text_of(arguments, "author")))
@@ -278,6 +284,12 @@ Result<ConfigRows> ConfigService::change(const View& view, ConfigEdits edits,
   const bool differs = !proposal->edits.empty();
   Lines lines = proposal->setting_lines;
   lines.insert(lines.end(), proposal->file_lines.begin(), proposal->file_lines.end());
+  // A standby has checked its own edits.
+  const auto harm = node_of_author(author).empty() ? count_harm(view, *proposal) : Lines();
+  if (!harm) return unchanged(harm.error());
+  if (auto confirmed = check_confirmed(*harm, arguments); !confirmed)
+    return tl::unexpected(std::move(confirmed.error()));
+  for (const std::string& sentence : *harm) lines.push_back(harm_line(sentence));
   Outcome outcome{
       {fmt::format("{}{} stays in effect", differs ? "dry run: " : "unchanged: ", in_force)},
       view.history.number()};

@@ -103,18 +103,19 @@ Result<std::string> ConfigService::apply_managed(const View& view, const std::st
     return "";
   }
   if (state == ManagedState::waiting && !round.force) return kMayBeOlder;
-  return commit_managed(view, edits, round.lines);
+  return commit_managed(view, edits, round);
 }
 
 Result<std::string> ConfigService::commit_managed(const View& view,
                                                   const std::vector<ItemEdit>& edits,
-                                                  Lines& lines) {
+                                                  ManagedRound& round) {
   const Config& config = view.in_force.local->config;
   if (!view.leads && !(view.has_caught_up && config.follower.of.empty()))
     return "this node is neither the primary nor a standby in sync";
   const std::string author = author_of(NodeChangeKind::managed, config.node_id);
   auto proposal =
       propose_config({edits, author, view.now}, view.in_force.local, view.history, view.in_force);
+  if (proposal) proposal = check_file_edits(view, std::move(*proposal), round.force);
   if (!proposal) return tl::unexpected(std::move(proposal.error()));
   const Lines changes = proposal->file_lines;
   const auto outcome =
@@ -122,7 +123,7 @@ Result<std::string> ConfigService::commit_managed(const View& view,
   if (!outcome && is_refusal(outcome.error())) return tl::unexpected(outcome.error());
   if (!outcome) return outcome.error().text;
   for (const Lines* const part : {&changes, &outcome->lines})
-    lines.insert(lines.end(), part->begin(), part->end());
+    round.lines.insert(round.lines.end(), part->begin(), part->end());
   return "";
 }
 

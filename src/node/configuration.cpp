@@ -1,7 +1,9 @@
 #include "node/configuration.hpp"
 
+#include "admin/commands/harm.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "net/change_harm.hpp"
 #include "node/first_users.hpp"
 #include "os/files.hpp"
 #include "settings/managed_items.hpp"
@@ -96,7 +98,8 @@ Restrictions Configuration::restrictions(const BuiltConfig& last, const ConfigHi
   });
 }
 
-Result<ConfigProposal> Configuration::propose_at_lead(const ConfigHistory& history, Instant now,
+Result<ConfigProposal> Configuration::propose_at_lead(const ConfigHistory& history,
+                                                      const State& state, Instant now,
                                                       Logger& log) {
   const auto propose = [&](const std::vector<ItemEdit>& edits) {
     return propose_config({edits, author_of(NodeChangeKind::start, node_.id), now}, in_force.local,
@@ -110,6 +113,10 @@ Result<ConfigProposal> Configuration::propose_at_lead(const ConfigHistory& histo
   }
   const auto edits = own_edits(review(*in_force.local, history), history, false);
   auto proposal = edits.and_then(propose);
+  if (proposal && history.newest() != nullptr) {
+    ChangeHarm harm(in_force.settings.config, proposal->built.settings.config, proposal->bridges);
+    if (!harm.count_all(state).empty()) proposal = harmful_edits(harm.sentences());
+  }
   refusal = {proposal ? "" : proposal.error().text, !edits || !edits->empty()};
   if (proposal || history.newest() == nullptr) return proposal;
   log.error("only edits that restrict access are applied: {}", refusal.reason);

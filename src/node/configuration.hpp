@@ -7,6 +7,7 @@
 #include "core/log.hpp"
 #include "node/built_config.hpp"
 #include "node/managed_files.hpp"
+#include "session/state.hpp"
 #include "settings/managed_copies.hpp"
 #include "settings/restrictions.hpp"
 
@@ -58,8 +59,9 @@ class Configuration {
 
   // ---- Core thread.
   // Returns the version with which this node begins to lead: with the edits of its start, or with
-  // only their restrictions if a file is faulty. Updates `refusal`.
-  Result<ConfigProposal> propose_at_lead(const ConfigHistory& history, Instant now, Logger& log);
+  // only their restrictions if a file is faulty or would harm `state`. Updates `refusal`.
+  Result<ConfigProposal> propose_at_lead(const ConfigHistory& history, const State& state,
+                                         Instant now, Logger& log);
 
   struct Refusal {
     std::string reason;               // Empty if the last reload succeeded.

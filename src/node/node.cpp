@@ -94,7 +94,8 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay
       supervisor_(io_),
       signals_(io_),
       stop_timer_(io_),
-      config_service_({*this, io_, runner_, data_.state->config(), configuration, log_}) {
+      config_service_(
+          {*this, io_, runner_, *data_.state, data_.state->config(), configuration, log_}) {
   log_->set_level(log_level_of(config_.log_level));
   set_log_ahead(clock_.ahead());
   alerts_.configure(config_);

@@ -73,7 +73,7 @@ constexpr Command kBridgeCommands[] = {
      .effect = Effect::grants_access,
      .response = Response::rows,
      .arguments = {word("file", "The complete list of bridges; see docs/reference/bridges.md."),
-                   kDryRun, kIfVersion, kAuthor,
+                   kDryRun, kAcceptHarm, kIfVersion, kAuthor,
                    secret(text("text", "Use this text instead of reading FILE."))},
      .columns = {{"change", "CHANGE"}}},
 
@@ -85,7 +85,7 @@ constexpr Command kBridgeCommands[] = {
      .effect = Effect::configures,
      .response = Response::rows,
      .arguments = {kBridgeFile, kBridgeText, flag("create", "Fail if the bridge exists."), kDryRun,
-                   kIfVersion, kAuthor},
+                   kAcceptHarm, kIfVersion, kAuthor},
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "bridge try",

@@ -23,6 +23,8 @@ constexpr CommandArgument kIdleFilter =
     text("idle", "Only clients that have been idle this long, such as 90s or 2h.");
 constexpr CommandArgument kClient = word("client", "The client id.");
 
+constexpr CommandColumn kWouldDelete = {"would_delete", "messages to delete", Show::count};
+
 constexpr Command kClientCommands[] = {
     {.name = "find",
      .group = Group::connections,
@@ -203,8 +205,8 @@ constexpr Command kClientCommands[] = {
      .description = "Deletes a session with its subscriptions and queue. A connected client is "
                     "disconnected first. Queued messages count as dropped.",
      .effect = Effect::changes,
-     .arguments = {kClient},
-     .columns = {{"deleted", "deleted"}}},
+     .arguments = {kClient, kDryRun, kAcceptHarm},
+     .columns = {{"deleted", "deleted"}, kWouldDelete}},
 
     {.name = "subscriptions list",
      .group = Group::connections,
@@ -251,8 +253,8 @@ constexpr Command kClientCommands[] = {
      .group = Group::messages,
      .description = "Deletes the retained messages that match a topic filter.",
      .effect = Effect::changes,
-     .arguments = {word("filter", "A topic filter.")},
-     .columns = {{"deleted", "deleted", Show::count}}},
+     .arguments = {word("filter", "A topic filter."), kDryRun, kAcceptHarm},
+     .columns = {{"deleted", "deleted", Show::count}, kWouldDelete}},
 
     {.name = "queue list",
      .group = Group::connections,
@@ -308,8 +310,8 @@ constexpr Command kClientCommands[] = {
      .description =
          "Deletes a client's queued messages. They count as dropped. In-flight messages are kept.",
      .effect = Effect::changes,
-     .arguments = {kClient},
-     .columns = {{"purged", "purged", Show::count}}},
+     .arguments = {kClient, kDryRun, kAcceptHarm},
+     .columns = {{"purged", "purged", Show::count}, kWouldDelete}},
 
     {.name = "publish",
      .group = Group::messages,

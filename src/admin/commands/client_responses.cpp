@@ -118,7 +118,8 @@ sparkplug: object | Note
 clients kick:
   kicked: text The client id.
 sessions delete:
-  deleted: text The client id.
+  deleted?: text The client id.
+  would_delete?: integer The number of messages that a dry run has found.
 
 subscriptions list:
   client, filter, qos, no_local, retain_as_published, retain_handling
@@ -129,7 +130,8 @@ retained get:
   ...RetainedMessage
   payload: payload The payload.
 retained delete:
-  deleted: integer The number of deleted messages.
+  deleted?: integer The number of deleted messages.
+  would_delete?: integer The number of messages that a dry run has found.
 
 queue list:
   client, queued, queued_bytes
@@ -150,7 +152,8 @@ queue peek:
   payload: payload The first 1,024 bytes of the payload.
 
 queue purge:
-  purged: integer The number of deleted messages.
+  purged?: integer The number of deleted messages.
+  would_delete?: integer The number of messages that a dry run has found.
 publish:
   result: (to no subscriber|to the matching subscribers) Where the message went.
 

@@ -104,5 +104,8 @@ inline constexpr CommandArgument kAuthor =
 inline constexpr CommandArgument kDryRun = flag("dry_run", "Only show what would change.");
 inline constexpr CommandArgument kIfVersion =
     number("if_version", UINT32_MAX, "Fail unless this is the current version.");
+// See harm.hpp.
+inline constexpr CommandArgument kAcceptHarm =
+    flag("force", "Go ahead even if messages or sessions are lost.");
 
 }  // namespace tandemq::command_table

@@ -40,7 +40,7 @@ constexpr Command kConfigCommands[] = {
      .response = Response::rows,
      .arguments = {kSettingKey,
                    secret(words("value", "The value, or all values of a repeatable setting.")),
-                   kDryRun, kIfVersion, kAuthor},
+                   kDryRun, kAcceptHarm, kIfVersion, kAuthor},
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config unset",
@@ -50,7 +50,7 @@ constexpr Command kConfigCommands[] = {
                     "auth.acl_file or auth.jwt_keys, it removes all users, rules or keys.",
      .effect = Effect::configures,
      .response = Response::rows,
-     .arguments = {kSettingKey, kDryRun, kIfVersion, kAuthor},
+     .arguments = {kSettingKey, kDryRun, kAcceptHarm, kIfVersion, kAuthor},
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config version",
@@ -68,7 +68,8 @@ constexpr Command kConfigCommands[] = {
      .effect = Effect::configures,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {flag("force", "Apply edits even if they are based on an old version.")},
+     .arguments = {flag("force",
+                        "Apply edits even if they do harm or are based on an old version.")},
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config diff",
@@ -110,7 +111,7 @@ constexpr Command kConfigCommands[] = {
                     "terminal it shows the changes and asks for confirmation.",
      .effect = Effect::configures,
      .response = Response::rows,
-     .arguments = {kHistoryVersion, kDryRun, kIfVersion, kAuthor},
+     .arguments = {kHistoryVersion, kDryRun, kAcceptHarm, kIfVersion, kAuthor},
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config export",
@@ -131,7 +132,7 @@ constexpr Command kConfigCommands[] = {
      .place = Place::assisted,
      .response = Response::rows,
      .arguments = {path_word("directory", "Files as 'config export' writes them."), kDryRun,
-                   kIfVersion, kAuthor},
+                   kAcceptHarm, kIfVersion, kAuthor},
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config pull",
@@ -172,7 +173,7 @@ constexpr Command kConfigCommands[] = {
      .effect = Effect::grants_access,
      .response = Response::rows,
      .arguments = {text("payload", "The changes."), text("payload_base64", "The same, in base64."),
-                   kDryRun, kIfVersion, kAuthor},
+                   kDryRun, kAcceptHarm, kIfVersion, kAuthor},
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "tls list",

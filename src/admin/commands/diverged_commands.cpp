@@ -91,7 +91,7 @@ constexpr Command kDivergedCommands[] = {
      .description = "Deletes diverged data.",
      .effect = Effect::configures,
      .place = Place::node,
-     .arguments = {kTailName},
+     .arguments = {kTailName, kAcceptHarm},
      .columns = {{"deleted", "deleted"}}},
 };
 

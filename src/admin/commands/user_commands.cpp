@@ -64,7 +64,8 @@ constexpr Command kUserCommands[] = {
      .description = "Deletes a user on both nodes, disconnects its clients and ends its sessions.",
      .effect = Effect::configures,
      .response = Response::rows,
-     .arguments = {kPasswordUser, kPasswordPath, kUsersItem, kDryRun, kIfVersion, kAuthor},
+     .arguments = {kPasswordUser, kPasswordPath, kUsersItem, kDryRun, kAcceptHarm, kIfVersion,
+                   kAuthor},
      .columns = {{"user", "user"}, {"kind", "hash"}, {"done", "done"}}},
 
     {.name = "passwd list",

@@ -1,7 +1,9 @@
 // Handlers that show or change one client, session, queue or message.
+#include "admin/commands/harm.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
+#include "base/text.hpp"
 #include "broker/operate.hpp"
 #include "diagnostics/inspect.hpp"
 #include "topic/name.hpp"
@@ -22,6 +24,27 @@ tl::unexpected<Error> not_connected(const std::string& client_id) {
   return failure("No client '{}' is connected.", client_id);
 }
 
+// Returns the response to a command that would delete `count` messages, if it is a dry run or lacks
+// its confirmation. Returns nothing if the command may go ahead.
+std::optional<Result<Json>> hold_deletion(const Json& arguments, std::size_t count,
+                                          const char* noun) {
+  if (arguments.value("dry_run", false)) return Result<Json>(Json{{"would_delete", count}});
+  if (count == 0) return std::nullopt;
+  const auto confirmed =
+      check_confirmed({fmt::format("This deletes {}.", plural(count, noun))}, arguments);
+  if (confirmed) return std::nullopt;
+  return Result<Json>(tl::unexpected(confirmed.error()));
+}
+
+Result<SessionReport> ask_for_session(const AdminContext& admin, const std::string& client_id) {
+  auto report = ask(admin.runner, [client_id](Primary& primary, Instant) {
+    return inspect_session(primary.broker().context(), client_id);
+  });
+  if (!report) return tl::unexpected(report.error());
+  if (!*report) return no_session(client_id);
+  return std::move(**report);
+}
+
 Result<Json> show_client(const AdminContext& admin, const Json& arguments) {
   const std::string client_id = text_of(arguments, "client");
   const auto report = ask(admin.runner, [client_id](Primary& primary, Instant) {
@@ -33,13 +56,9 @@ Result<Json> show_client(const AdminContext& admin, const Json& arguments) {
 }
 
 Result<Json> show_session(const AdminContext& admin, const Json& arguments) {
-  const std::string client_id = text_of(arguments, "client");
-  const auto report = ask(admin.runner, [client_id](Primary& primary, Instant) {
-    return inspect_session(primary.broker().context(), client_id);
-  });
+  const auto report = ask_for_session(admin, text_of(arguments, "client"));
   if (!report) return tl::unexpected(report.error());
-  if (!*report) return no_session(client_id);
-  return to_json(**report);
+  return to_json(*report);
 }
 
 Result<Json> kick_client(const AdminContext& admin, const Json& arguments) {
@@ -52,6 +71,10 @@ Result<Json> kick_client(const AdminContext& admin, const Json& arguments) {
 
 Result<Json> end_session_of(const AdminContext& admin, const Json& arguments) {
   const std::string client_id = text_of(arguments, "client");
+  const auto report = ask_for_session(admin, client_id);
+  if (!report) return tl::unexpected(report.error());
+  const std::size_t count = report->queued_count + report->inflight_count;
+  if (auto held = hold_deletion(arguments, count, "queued message")) return *held;
   const auto deleted =
       change(admin, [client_id](Step& step) { return delete_session(step, client_id); });
   if (!deleted) return tl::unexpected(deleted.error());
@@ -71,9 +94,30 @@ Result<Json> get_retained(const AdminContext& admin, const Json& arguments) {
   return json;
 }
 
+Result<std::size_t> count_matching_retained(Runner& runner, const std::string& filter) {
+  const auto count_page = [filter](const BrokerContext& context, TopicCursor& next) {
+    std::vector<TopicTree::Found> found;
+    context.state.retained_topics().match(filter, next, kPageVisits, found);
+    return found.size();
+  };
+  std::size_t count = 0;
+  for (TopicCursor cursor; !cursor.done;) {
+    const auto page = ask_page(runner, cursor, count_page);
+    if (!page) return page;
+    count += *page;
+  }
+  return count;
+}
+
 Result<Json> clear_retained(const AdminContext& admin, const Json& arguments) {
   const std::string filter = text_of(arguments, "filter");
   if (!is_valid_filter(filter)) return failure("'{}' is not a topic filter.", filter);
+  // Without a wildcard, the operator has named the only message that is lost.
+  if (has_wildcard(filter) || arguments.value("dry_run", false)) {
+    const auto matching = count_matching_retained(admin.runner, filter);
+    if (!matching) return tl::unexpected(matching.error());
+    if (auto held = hold_deletion(arguments, *matching, "retained message")) return *held;
+  }
   struct Page {
     TopicCursor cursor;
     std::size_t count = 0;
@@ -126,12 +170,10 @@ Result<Json> purge(const AdminContext& admin, const Json& arguments) {
   std::size_t purged = 0;
   std::size_t page = kOperatePage;
   // Stop at the initial count, so that new messages cannot keep the loop going.
-  const auto report = ask(admin.runner, [client_id](Primary& primary, Instant) {
-    return inspect_session(primary.broker().context(), client_id);
-  });
+  const auto report = ask_for_session(admin, client_id);
   if (!report) return tl::unexpected(report.error());
-  if (!*report) return no_session(client_id);
-  while (page == kOperatePage && purged < (*report)->queued_count) {
+  if (auto held = hold_deletion(arguments, report->queued_count, "queued message")) return *held;
+  while (page == kOperatePage && purged < report->queued_count) {
     const auto next =
         change(admin, [client_id](Step& step) { return purge_queue(step, client_id).value_or(0); });
     if (!next) return tl::unexpected(next.error());

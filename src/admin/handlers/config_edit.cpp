@@ -24,7 +24,7 @@ Result<ConfigView> read_config(const AdminContext& admin) {
 Result<std::vector<Json>> edit_config(const AdminContext& admin, const Json& arguments,
                                       ConfigEditor editor) {
   Json options = Json::object();
-  for (const char* const name : {"author", "dry_run", "if_version", "user"})
+  for (const char* const name : {"author", "dry_run", "force", "if_version", "user"})
     if (arguments.contains(name)) options[name] = arguments[name];
   return call_config_service(admin, {"config commit", std::move(options), std::move(editor)});
 }

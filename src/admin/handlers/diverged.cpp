@@ -104,7 +104,9 @@ Result<Json> dismiss_tails(const AdminContext& admin, const Json& arguments) {
 }
 
 Result<Json> delete_tail(const AdminContext& admin, const Json& arguments) {
-  return await_order(admin, diverged_order("delete", arguments));
+  Json order = diverged_order("delete", arguments);
+  order["force"] = arguments.value("force", false);
+  return await_order(admin, order);
 }
 
 Result<Json> deliver_replayed(const AdminContext& admin, const Json& arguments) {

@@ -59,8 +59,13 @@ std::string_view describe_policy(QueueFull policy) {
 QueueLimits queue_limits(const BrokerContext& context, const Session& session) {
   const LimitsConfig& limits = context.policy.config.limits;
   if (!session.bridge) return {limits.max_queued_messages, limits.max_queued_bytes};
+  return queue_limits(limits, session, context.state.bridge_of(session));
+}
+
+QueueLimits queue_limits(const LimitsConfig& limits, const Session& session, const BridgeSet* own) {
+  if (!session.bridge) return {limits.max_queued_messages, limits.max_queued_bytes};
   QueueLimits most{limits.bridge_queued_messages, limits.bridge_queued_bytes};
-  if (const BridgeSet* const own = context.state.bridge_of(session)) {
+  if (own != nullptr) {
     if (own->queue_messages != 0) most.messages = own->queue_messages;
     if (own->queue_bytes != 0) most.bytes = own->queue_bytes;
   }

@@ -18,7 +18,9 @@
 
 namespace tandemq {
 
+struct BridgeSet;
 struct BrokerContext;
+struct LimitsConfig;
 
 // The most that may be queued for a session.
 struct QueueLimits {
@@ -26,6 +28,8 @@ struct QueueLimits {
   std::uint64_t bytes = 0;
 };
 QueueLimits queue_limits(const BrokerContext& context, const Session& session);
+// Returns the same for other settings. `own` is the session's bridge, or null.
+QueueLimits queue_limits(const LimitsConfig& limits, const Session& session, const BridgeSet* own);
 
 class QueueLevels {
  public:

@@ -12,6 +12,7 @@ const TIMEOUT_MS = 120_000;  // Importing many users takes long.
 const RETRY_MS = 500;
 const RETRIES = 40;
 const OUTCOME = /^(dry run|unchanged): /;  // The last line of a dry run.
+const HARM = /^harm: /;  // A line about a loss, which the broker accepts only with `force`.
 
 function DiffLine({ text }) {
   const [, sign, number, rest] = /^\s*([+-]) (?:(\d+): ?)?(.*)$/s.exec(text) ?? [];
@@ -28,7 +29,7 @@ function DiffLine({ text }) {
 
 export const Diff = ({ lines }) => html`<div class="diff" tabindex="0" role="group" aria-label="Changes">
   ${lines.map((line) => (typeof line === 'string' ? line : line.change))
-    .filter((text) => text && !OUTCOME.test(text)).map((text) => html`<${DiffLine} text=${text} />`)}</div>`;
+    .filter((text) => text && !OUTCOME.test(text) && !HARM.test(text)).map((text) => html`<${DiffLine} text=${text} />`)}</div>`;
 
 // Fails as soon as another node serves the address, because a dead machine never responds.
 async function askPrimary(name, args) {
@@ -57,7 +58,8 @@ const currentVersion = async () => (await askPatiently('config version')).versio
 async function dryRun(name, args, version) {
   const rows = await askPrimary(name, { ...args, dry_run: true, if_version: version });
   const isUnchanged = rows.some((row) => row.changed === false || row.change?.startsWith('unchanged: '));
-  return { version, rows, isUnchanged };
+  const harm = rows.filter((row) => HARM.test(row.change)).map((row) => row.change.replace(HARM, '')).join(' ');
+  return { version, rows, isUnchanged, harm };
 }
 
 // Finds out what a failed commit has left. Returns the next plan, with a notice for the user.
@@ -67,6 +69,7 @@ async function recover(name, args, plan, error) {
   try {
     const version = await currentVersion();
     if (version === plan.version) {
+      if (error.message.endsWith('add --force.')) return await dryRun(name, args, version);  // The harm is new.
       return isUnsure ? { ...plan, notice: ['warn', 'The connection was lost, and nothing was saved. Try again.'] }
         : failed(error.message);
     }
@@ -81,8 +84,9 @@ async function recover(name, args, plan, error) {
 }
 
 function Review({ name, args, first, options, close }) {
-  const { title = 'Review the changes', submit = 'Save', done = 'Saved.', extra, danger } = options;
+  const { title = 'Review the changes', submit = 'Save', done = 'Saved.', extra } = options;
   const [plan, setPlan] = useState(first);
+  const danger = options.danger || Boolean(plan.harm);
   const [isBusy, setBusy] = useState(false);
   const buttons = useRef(null);
   useEffect(() => buttons.current.children[danger ? 0 : 1].focus({ preventScroll: true }), []);
@@ -90,7 +94,7 @@ function Review({ name, args, first, options, close }) {
   const commit = async () => {
     setBusy(true);
     try {
-      const rows = await askPrimary(name, { ...args, if_version: plan.version });
+      const rows = await askPrimary(name, { ...args, if_version: plan.version, ...(plan.harm && { force: true }) });
       // This line says whether both nodes have the change.
       const outcome = rows.findLast((row) => /^version \d+ is in effect/.test(row.change))?.change;
       finish(rows, outcome ? `${done.replace(/\.?$/, '.')} ${capital(outcome)}.` : done);
@@ -105,6 +109,7 @@ function Review({ name, args, first, options, close }) {
   return html`<${Dialog} title=${title} wide locked=${isBusy} onClose=${close}><div class="form">
     ${plan.notice && html`<${Notice} tone=${plan.notice[0]}>${sentence(plan.notice[1])}<//>`}
     <${Diff} lines=${plan.rows} />
+    ${plan.harm && html`<${Notice} tone="bad">${plan.harm}<//>`}
     <div class="stack" key=${plan.version}>${typeof extra === 'function' ? extra(plan.rows) : extra}</div>
     <div class="form-actions" ref=${buttons}>
       <${Button} disabled=${isBusy} onClick=${() => close()}>Cancel<//>

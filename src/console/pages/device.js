@@ -12,19 +12,19 @@ const TRACE_ROWS = 100;
 const TOPIC = { key: 'topic', title: 'Topic', render: (row) => (row.topic ? html`<${TopicLink} topic=${row.topic} />` : '–') };
 
 function Actions({ client, name, session }) {
-  const button = (label, command, text, done) => may(command) && html`
+  const button = (label, command, text, done, force) => may(command) && html`
     <${Button} danger=${command !== 'clients kick'} onClick=${() => confirm({ title: `${label}?`, submit: label, text,
-    danger: true, action: async () => done((await run(command, { client }))[0]) })}>${label}<//>`;
+    danger: true, action: async () => done((await run(command, { client, force }))[0]) })}>${label}<//>`;
   return html`
     ${session.connected && button('Disconnect', 'clients kick',
     `The broker closes the connection of ${name} and publishes its will. The device may reconnect at once.`,
     () => toast('The device was disconnected.'))}
     ${session.queued > 0 && button('Purge queue', 'queue purge',
     `${name} will never receive the messages in its queue (now ${count(session.queued)}).`,
-    ({ purged }) => toast(`Deleted ${plural(purged, 'message')}.`))}
+    ({ purged }) => toast(`Deleted ${plural(purged, 'message')}.`), true)}
     ${button('Delete session', 'sessions delete',
-    `${name} is disconnected, and loses its subscriptions and its queued messages.`,
-    () => { toast('The session was deleted.'); go('devices'); })}`;
+    `${name} is disconnected, and loses its subscriptions and its queued messages (now ${count(session.queued + session.inflight)}).`,
+    () => { toast('The session was deleted.'); go('devices'); }, true)}`;
 }
 
 function Details({ client, session }) {

@@ -92,7 +92,7 @@ def test_a_switchover_is_silent_and_what_goes_wrong_is_not(pair, tmp_path):
 
         for client in clients:
             client.disconnect()
-        one.primary.ctl("queue", "purge", "away")
+        one.primary.ctl("queue", "purge", "away", "--force")
         one.standby.launch()
         prometheus.await_alerts()
         assert prometheus.fired(within="10m") == wrong

@@ -116,7 +116,7 @@ def test_a_session_is_deleted(started):
     one, ctl = started
     queue_for(one, "away", ["1"])
     assert "away" in [row["client"] for row in ctl.rows("sessions", "list")]
-    ctl.text("sessions", "delete", "away")
+    ctl.text("sessions", "delete", "away", "--force")
     assert "There is no session" in ctl.refused("sessions", "show", "away")
     assert ctl.rows("drops")[-1]["reason"] == "session_ended"
 
@@ -141,7 +141,7 @@ def test_retained_messages_are_listed_read_and_deleted(started):
     assert ctl.record("retained", "get", "a/1")["payload"] == "x"
     binary = ctl.record("retained", "get", "binary")["payload_base64"]
     assert base64.b64decode(binary) == b"\xff\x00"
-    assert ctl.record("retained", "delete", "a/#") == {"deleted": 2}
+    assert ctl.record("retained", "delete", "a/#", "--force") == {"deleted": 2}
     assert "No message is retained" in ctl.refused("retained", "get", "a/1")
     assert "not a topic filter" in ctl.refused("retained", "delete", "a#")
 
@@ -154,7 +154,7 @@ def test_retained_messages_are_listed_and_deleted_beyond_the_first_page(started)
             client.publish(f"a/{number}", "x", 0, retain=True)
         client.publish("b", "x", 1, retain=True)
     assert len(ctl.rows("retained", "list", "a/#", f"--limit={count}")) == count
-    assert ctl.record("retained", "delete", "a/#") == {"deleted": count}
+    assert ctl.record("retained", "delete", "a/#", "--force") == {"deleted": count}
     assert [row["topic"] for row in ctl.rows("retained", "list", "+")] == ["b"]
     assert ctl.rows("retained", "list", "a/#") == []
 
@@ -166,7 +166,7 @@ def test_a_queue_is_shown_peeked_at_and_purged(started):
     assert (shown["queued"], shown["inflight"]) == (3, 0)
     assert [row["payload"] for row in ctl.rows("queue", "peek", "away", "--limit=2")] == ["1", "2"]
     assert [row["payload"] for row in ctl.rows("queue", "peek", "away", "--skip=2")] == ["3"]
-    assert ctl.record("queue", "purge", "away") == {"purged": 3}
+    assert ctl.record("queue", "purge", "away", "--force") == {"purged": 3}
     assert ctl.record("queue", "show", "away")["queued"] == 0
     drops = ctl.rows("drops", "--client=away")
     assert [(drop["reason"], drop["topic"]) for drop in drops] == [("purged", "t")] * 3
@@ -178,7 +178,7 @@ def test_drops_are_followed(started):
     queue_for(one, "away", ["1"])
     stream = ctl.stream("drops", "--follow", "--client=away")
     try:
-        ctl.text("queue", "purge", "away")
+        ctl.text("queue", "purge", "away", "--force")
         assert json.loads(stream.stdout.readline())["reason"] == "purged"
     finally:
         end(stream)

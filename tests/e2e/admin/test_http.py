@@ -128,7 +128,7 @@ def test_dropped_messages_are_counted_by_their_reason(alone):
     with alone.connected() as writer:
         writer.publish("kept", "x", 1)
     assert value(metrics(alone), "tandemq_queued_messages") == 1
-    ctl.text("queue", "purge", "away")
+    ctl.text("queue", "purge", "away", "--force")
     assert value(metrics(alone), "tandemq_messages_dropped_total", reason="purged") == 1
 
 

@@ -278,7 +278,7 @@ def test_one_client_that_costs_all_others(plant, symptoms):
              "old-laptop Its queue is full ... plc-b cannot publish"),
         ])
         plant.says("explain plc-b", "because the queue of 'old-laptop' is full")
-    assert plant.ctl.run("sessions", "delete", "old-laptop").returncode == 0
+    assert plant.ctl.run("sessions", "delete", "old-laptop", "--force").returncode == 0
     with plant.device("fast", port=plant.slow) as fast:
         fast.send(b"".join(wire.publish("t", b"", 2, n) for n in range(1, 400)))
         symptoms.expect(plant.one, [
@@ -426,7 +426,7 @@ def test_a_remedy_can_be_pasted_into_a_shell_whatever_the_client_id(plant, tmp_p
 
 def test_a_problem_is_over_when_its_remedy_was_followed(plant):
     fill_queue(plant, "laptop")
-    plant.ctl.record("sessions", "delete", "laptop")
+    plant.ctl.record("sessions", "delete", "laptop", "--force")
     # A problem that is merely not seen any more is over after a minute.
     wait_until(lambda: not plant.problems("queue_full"), "the problem to be over", timeout_s=30)
     text = plant.ctl.text("problems")

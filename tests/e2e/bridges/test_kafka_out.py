@@ -92,7 +92,7 @@ def test_overlapping_filters_and_restarts_bring_a_retained_message_once(kafka, k
         b"in both", b"live", b"queued", b"in a later line", b"last"]
 
     site.sink.stop()
-    assert site.broker.ask("sessions delete", client=CLIENT_ID)
+    assert site.broker.ask("sessions delete", client=CLIENT_ID, force=True)
     assert not site.filters()
 
 

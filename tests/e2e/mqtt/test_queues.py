@@ -53,7 +53,7 @@ def test_forgotten_session(daemon, version):
     assert all("tandemqctl sessions delete" in text for text in found)
 
     for name in names:
-        ctl.record("sessions", "delete", name)
+        ctl.record("sessions", "delete", name, "--force")
     wait_until(lambda: one.ask("status")["queues"]["at_50"] == 0, "no queue to be reported")
 
 

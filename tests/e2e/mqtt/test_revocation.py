@@ -80,7 +80,7 @@ def test_only_the_command_discards_the_messages_of_a_removed_user(daemon, tmp_pa
     with broker.connected() as sender:
         sender.publish("waiting", b"x", 1)
     if by_command:
-        ctl_of(broker).text("passwd", "delete", "bob")
+        ctl_of(broker).text("passwd", "delete", "bob", "--force")
     else:
         users.write_text("")
         assert "kept for their messages" in ctl_of(broker).text("config", "reload")

@@ -86,7 +86,7 @@ def test_the_pair_recovers_when_a_backlog_that_filled_both_disks_is_gone(plant):
     for node in pair.nodes:
         node.disk.fill(85 * MEGABYTE)
     pair.until(is_full, "both disks to be low")
-    primary.run("tandemqctl", "sessions", "delete", "archive")
+    primary.run("tandemqctl", "sessions", "delete", "archive", "--force")
     pair.expect_recovery()
 
 

@@ -61,7 +61,7 @@ def test_a_clock_that_is_set_right_lets_nothing_expire(daemon, library, ahead_s)
     assert began - SLACK_S < shown["suspended_at"] / 1000 < time.time() + SLACK_S, shown
     file = str(node.directory / "export")
     ctl.text("export", f"--file={file}")
-    ctl.text("sessions", "delete", "pump")
+    ctl.text("sessions", "delete", "pump", "--force")
     ctl.text("import", file)
     node.restart()
     fetch_it(node)

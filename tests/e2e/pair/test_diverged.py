@@ -114,7 +114,7 @@ def test_what_one_node_took_alone_is_shown_and_published_again(pair):
     assert sorted(row["topic"] for row in rows(b, "retained", "list")) == ["own", "t/kept"]
 
     assert [row["state"] for row in tails(b)] == ["replayed"]
-    assert ctl_of(b).record("diverged", "delete", name) == {"deleted": name}
+    assert ctl_of(b).record("diverged", "delete", name, "--force") == {"deleted": name}
     assert tails(a) == tails(b) == list(a.data("diverged").iterdir()) == []
     one.await_equal()
 
@@ -336,7 +336,7 @@ def test_a_tail_is_named_without_its_directory_and_a_damaged_one_is_said_to_be(p
         assert "is not a name" in refused(node, "diverged", command, f"../diverged/{tail['name']}")
     # A file on its own, as version 1.0.0 wrote it, is replayed to the current subscribers.
     whole = (a.data("diverged") / tail["name"]).read_bytes()
-    ctl_of(b).record("diverged", "delete", tail["name"])
+    ctl_of(b).record("diverged", "delete", tail["name"], "--force")
     b.data("diverged").mkdir(exist_ok=True)
     (b.data("diverged") / tail["name"]).write_bytes(whole[:-1])
     listed = tails(b)[0]

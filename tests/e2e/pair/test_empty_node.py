@@ -105,7 +105,7 @@ def test_by_force_it_leads_and_the_data_of_the_other_one_are_kept_whole(pair):
     a.await_port()
     assert rows(a, "diverged", "replay", kept["name"])[-1]["published"] == 100
     assert len(rows(a, "retained", "list")) == 101
-    assert ctl_of(a).record("diverged", "delete", kept["name"]) == {"deleted": kept["name"]}
+    assert ctl_of(a).record("diverged", "delete", kept["name"], "--force") == {"deleted": kept["name"]}
 
 
 def test_after_a_power_cut_of_both_the_one_that_is_back_says_what_may_be_missing(pair):

@@ -81,7 +81,7 @@ class Chores:
 
     def _delete(self, node, name):
         def remains():
-            node.call("tandemqctl", "passwd", "delete", name)
+            node.call("tandemqctl", "passwd", "delete", name, "--force")
             return f'"{name}"' in self.plant.ctl(node, "--json", "passwd", "list")
 
         self.plant.until(remains, f"the deletion of {name}")

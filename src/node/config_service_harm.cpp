@@ -1,0 +1,65 @@
+// ConfigService: finds the harm that a new version would do (admin/commands/harm.hpp).
+#include "admin/commands/harm.hpp"
+#include "admin/handlers/ask.hpp"
+#include "net/change_harm.hpp"
+#include "node/config_service.hpp"
+
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+// Returns the users whose queues revoke_logins() would discard.
+std::set<std::string> users_losing_queues(const ConfigProposal& proposal) {
+  const NodeSettings& next = proposal.built.settings;
+  const AuthConfig& auth = next.config.auth;
+  std::set<std::string> users;
+  if (!proposal.discards_queues || auth.keep_connections || !auth.sessions_by_user) return users;
+  for (const std::string& user : proposal.removed_users)
+    if (!next.access->lists_user(user)) users.insert(user);
+  return users;
+}
+
+}  // namespace
+
+Result<ConfigService::Lines> ConfigService::count_harm(const View& view,
+                                                       const ConfigProposal& proposal) {
+  const auto harm =
+      std::make_shared<ChangeHarm>(view.in_force.settings.config, proposal.built.settings.config,
+                                   proposal.bridges, users_losing_queues(proposal));
+  if (proposal.edits.empty() || harm->is_done()) return Lines();
+  if (!view.leads && !view.has_caught_up)
+    return Lines{"This node is not in sync, so it cannot count the messages that would be lost."};
+  const auto count_page = [this, harm] {
+    harm->count_page(parts_.state);
+    return Result<void>();
+  };
+  while (!harm->is_done())
+    if (auto counted = ask_core(parts_.io, count_page); !counted)
+      return tl::unexpected(std::move(counted.error()));
+  return harm->sentences();
+}
+
+Result<ConfigProposal> ConfigService::check_file_edits(const View& view, ConfigProposal proposal,
+                                                       bool force) {
+  const auto harm = count_harm(view, proposal);
+  if (!harm) return tl::unexpected(harm.error());
+  if (!harm->empty() && !force) return harmful_edits(*harm);
+  for (const std::string& sentence : *harm) proposal.file_lines.push_back(harm_line(sentence));
+  return proposal;
+}
+
+Result<ConfigService::Lines> ConfigService::harm_of_reload(const View& view,
+                                                           const std::vector<LocalCopy>& reviewed) {
+  auto edits = edits_of(reviewed, view.history, true).value_or(std::vector<ItemEdit>());
+  std::erase_if(edits, [](const ItemEdit& edit) {
+    return !edit.name.starts_with("limits.") && edit.name != "queue_full" &&
+           edit.name != kBridgesItem;
+  });
+  if (edits.empty() || view.history.newest() == nullptr) return Lines();
+  const auto proposal =
+      propose_config({edits, {}, view.now}, view.in_force.local, view.history, view.in_force);
+  return proposal ? count_harm(view, *proposal) : Lines();  // A reload refuses invalid edits.
+}
+
+}  // namespace tandemq
