@@ -4,6 +4,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "cli/config_pull.hpp"
+#include "cli/data/offline_config.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/terminal.hpp"
@@ -247,6 +248,7 @@ int run_config_export(const AdminClient& client, const Request& request) {
 
 // At a terminal, shows the changes first and asks for confirmation.
 int run_config_rollback(const AdminClient& client, const Request& request) {
+  if (request.arguments.contains("data_dir")) return run_offline_config(request);
   Json arguments = request.arguments;
   if (::isatty(STDIN_FILENO) == 1 && !request.json && !arguments.value("force", false) &&
       !arguments.value("dry_run", false)) {

@@ -10,6 +10,7 @@
 #include "cli/data/backup_restore.hpp"
 #include "cli/data/backup_schedule.hpp"
 #include "cli/data/offline.hpp"
+#include "cli/data/offline_config.hpp"
 #include "cli/data/transfer.hpp"
 #include "cli/doctor/doctor.hpp"
 #include "cli/handlers.hpp"
@@ -186,6 +187,11 @@ int run_store(const AdminClient& client, const Request& request) {
   return report->findings.empty() ? kExitOk : kExitFailure;
 }
 
+int run_config_history(const AdminClient& client, const Request& request) {
+  return request.arguments.contains("data_dir") ? run_offline_config(request)
+                                                : run_on_broker(client, request, request.arguments);
+}
+
 // Runs a command that adds a machine to a pair or removes it, and then the checks of `doctor`.
 template <CliHandler run>
 int run_setup(const AdminClient& client, const Request& request) {
@@ -277,6 +283,7 @@ constexpr CliCommand kCliCommands[] = {
     {"passwd list", run_passwd},
     {"config export", run_config_export},
     {"config apply", run_config_apply},
+    {"config history", run_config_history},
     {"config rollback", run_config_rollback},
     {"config pull", run_config_pull},
     {"tls set", run_tls_set},

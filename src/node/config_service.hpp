@@ -62,6 +62,8 @@ class ConfigService {
   // Updates the configuration before this node becomes the primary, and blocks if that needs a
   // build.
   Result<FirstChanges> prepare_lead();
+  // Adds the version of a pending RollbackRequest to the result of prepare_lead().
+  FirstChanges with_rollback(FirstChanges first);
   // Marks the edits that prepare_lead() returned as committed. Call it when the first record of the
   // term is on the disk.
   void note_lead();
@@ -117,6 +119,8 @@ class ConfigService {
   void follow();
   void apply_start_edits();
   void send_restrictions();
+  void send_rollback();
+  void end_rollback(const std::string& refusal);  // `refusal` is empty after a success.
   void review_again(std::chrono::steady_clock::time_point at);
   void poll_managed(Milliseconds delay);
 
@@ -161,6 +165,7 @@ class ConfigService {
   std::vector<ItemEdit> lead_edits_;  // Between prepare_lead() and note_lead().
   Instant start_edits_at_;            // When to try the edits of the start; never while they run.
   int start_attempts_ = 0;
+  Instant rollback_at_;  // When to send a pending rollback; never while it is being sent.
   std::string managed_problem_;
   std::string unused_problem_;                       // See unused_file_problem().
   std::string save_error_;                           // The worker's last error in save_bases().

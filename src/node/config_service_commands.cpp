@@ -9,6 +9,7 @@
 #include "node/config_service.hpp"
 #include "settings/item_diff.hpp"
 #include "settings/managed_items.hpp"
+#include "settings/version_rows.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -19,8 +20,6 @@ namespace {
 
 using ConfigRows = ConfigService::Rows;
 
-constexpr std::size_t kHistoryRows = 50;  // Unless --limit says otherwise.
-
 Result<const ConfigVersion*> version_named(const ConfigHistory& history, const Json& arguments) {
   if (history.newest() == nullptr) return failure(kNoConfigVersion);
   const std::uint64_t number =
@@ -28,18 +27,6 @@ Result<const ConfigVersion*> version_named(const ConfigHistory& history, const J
   if (const ConfigVersion* const version = history.find(number)) return version;
   return failure("There is no version {}. The history has {} to {}.", number,
                  history.versions().front().number, history.number());
-}
-
-ConfigRows list_versions(const ConfigHistory& history, const Json& arguments) {
-  const std::vector<ConfigVersion>& all = history.versions();
-  ConfigRows rows;
-  for (std::size_t i = all.size() - std::min(all.size(), arguments.value("limit", kHistoryRows));
-       i < all.size(); ++i)
-    rows.push_back({{"version", all[i].number},
-                    {"at", all[i].at.ms},
-                    {"author", all[i].author},
-                    {"change", all[i].summary}});
-  return rows;
 }
 
 Result<ConfigRows> list_changes(const ConfigHistory& history, const Json& arguments) {

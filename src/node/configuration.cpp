@@ -31,6 +31,11 @@ Result<void> Configuration::open(const Config& config, std::string_view users,
     for (const auto& group : managed_groups(config)) groups.push_back(group.first);
     managed_copies_.set_groups(groups);
   }
+  if (const std::string path = config.data_dir + kRollbackFile; !is_missing(path)) {
+    const auto request = read_file(path).and_then(decode_rollback);
+    if (!request) return failure("{}: {} Delete the file.", path, request.error().text);
+    rollback = *request;
+  }
   const LocalConfigRef local = read_local_config(config);
   const ConfigHistory history(entries.snapshot());
   if (history.newest() == nullptr && !config.zero_keys.empty())

@@ -10,6 +10,7 @@
 #include "session/state.hpp"
 #include "settings/managed_copies.hpp"
 #include "settings/restrictions.hpp"
+#include "settings/rollback_request.hpp"
 
 #include <functional>
 #include <mutex>
@@ -72,6 +73,7 @@ class Configuration {
   Refusal refusal;
   // Edits found at startup wait until this node is primary or in sync.
   bool has_start_edits = false;
+  std::optional<RollbackRequest> rollback;  // It waits in the same way.
 
  private:
   Result<void> prepare_first_users(const Config& config, std::string_view users,

@@ -132,7 +132,9 @@ void Node::close_listeners() {
 
 // A node that cannot open its listeners begins no term, so that the other one can lead.
 Result<void> Node::lead() {
-  const auto first = config_service_.prepare_lead();
+  const auto first = config_service_.prepare_lead().map([this](ConfigService::FirstChanges edits) {
+    return config_service_.with_rollback(std::move(edits));
+  });
   if (!first) return tl::unexpected(first.error());
   if (auto opened = server_->open(relay_ != nullptr ? relay_->stop() : OpenSockets()); !opened)
     return opened;

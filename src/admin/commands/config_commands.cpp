@@ -10,6 +10,8 @@ constexpr CommandArgument kHistoryVersion =
     positional(number("version", UINT32_MAX, "A number from 'config history'."));
 constexpr CommandArgument kVersionOption =
     number("at_version", UINT32_MAX, "Use this version (default: the current one).");
+constexpr CommandArgument kStoppedNode =
+    local(path("data_dir", "Use this data.dir of a stopped broker."));
 
 constexpr Command kConfigCommands[] = {
     {.name = "config show",
@@ -89,7 +91,7 @@ constexpr Command kConfigCommands[] = {
      .effect = Effect::configures,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {number("limit", 1'000, "Show this many versions (default: 50).")},
+     .arguments = {number("limit", 1'000, "Show this many versions (default: 50)."), kStoppedNode},
      .columns = {{"version", "VERSION"},
                  {"at", "TIME", Show::time},
                  {"author", "AUTHOR"},
@@ -111,7 +113,7 @@ constexpr Command kConfigCommands[] = {
                     "terminal it shows the changes and asks for confirmation.",
      .effect = Effect::configures,
      .response = Response::rows,
-     .arguments = {kHistoryVersion, kDryRun, kAcceptHarm, kIfVersion, kAuthor},
+     .arguments = {kHistoryVersion, kStoppedNode, kDryRun, kAcceptHarm, kIfVersion, kAuthor},
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config export",
