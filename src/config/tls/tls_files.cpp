@@ -101,10 +101,16 @@ Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFil
 
 Result<void> use_ca_file(SSL_CTX* context, const TlsFile& ca, bool announced) {
   X509_STORE* const store = SSL_CTX_get_cert_store(context);
-  return use_each(ca, &X509_INFO::x509, "certificate", [&](X509* one, bool) {
-    return X509_STORE_add_cert(store, one) == 1 &&
-           (!announced || SSL_CTX_add_client_CA(context, one) == 1);
+  bool has_root = false;
+  auto used = use_each(ca, &X509_INFO::x509, "certificate", [&](X509* authority, bool) {
+    has_root = has_root || X509_self_signed(authority, 0) == 1;
+    return X509_STORE_add_cert(store, authority) == 1 &&
+           (!announced || SSL_CTX_add_client_CA(context, authority) == 1);
   });
+  // Beside a root, an intermediate may be there only to complete the server's own chain, as is
+  // usual with Mosquitto. Trusting it could admit every customer of a public CA.
+  if (!has_root) X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  return used;
 }
 
 Result<void> use_crl_file(SSL_CTX* context, const TlsFile& crl) {

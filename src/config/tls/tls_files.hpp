@@ -35,7 +35,8 @@ void refuse_pass_phrases(SSL_CTX* context);
 // Loads a certificate chain and its private key. Fails if they do not match.
 Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFile& key);
 // Loads the CAs that verify the peer. If `announced`, a server lists them in its handshake, so that
-// the client knows which certificate to present.
+// the client knows which certificate to present. If the file has no root CA, its issuing CAs are
+// trusted by themselves.
 Result<void> use_ca_file(SSL_CTX* context, const TlsFile& ca, bool announced = false);
 // Loads revocation lists and enables their check. The file needs a list from each client's CA.
 Result<void> use_crl_file(SSL_CTX* context, const TlsFile& crl);
