@@ -114,6 +114,18 @@ void find_expiries(const ListenerConfig& listener, ListenerContext& result) {
   result.expiries.push_back({Expiry::Kind::ocsp, address + " ocsp", lifetime});
 }
 
+// Returns the context's certificates, one for each type of key, the earliest expiry first.
+std::vector<const X509*> served_certificates(SSL_CTX* context) {
+  X509* const current = SSL_CTX_get0_certificate(context);
+  std::vector<const X509*> served;
+  for (long which = SSL_CERT_SET_FIRST; SSL_CTX_set_current_cert(context, which) == 1;
+       which = SSL_CERT_SET_NEXT)
+    served.push_back(SSL_CTX_get0_certificate(context));
+  SSL_CTX_select_current_cert(context, current);
+  std::ranges::sort(served, {}, [](const X509* certificate) { return expiry_s(certificate); });
+  return served;
+}
+
 }  // namespace
 
 Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
@@ -123,8 +135,9 @@ Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
   if (auto filled = fill(result, listener, contents); !filled)
     return tl::unexpected(std::move(filled.error()));
   find_expiries(listener, result);
-  const X509* certificate = SSL_CTX_get0_certificate(result.context.get());
-  if (certificate == nullptr) return result;
+  const std::vector<const X509*> served = served_certificates(result.context.get());
+  if (served.empty()) return result;
+  const X509* const certificate = served.front();
   result.certificate = listener.tls->cert;
   result.key = listener.tls->key;
   result.expires_at_s = expiry_s(certificate);
@@ -134,6 +147,9 @@ Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
                                  listener.url, listener.tls->cert, reason);
   const std::string chain = contents.read(listener.tls->cert).value_or("");
   result.summary = summarize_certificate(chain);
+  if (served.size() < split_chains(chain).size())
+    result.notes.push_back(file_of(listener, "key", listener.tls->key).name +
+                           " lacks the key of a further certificate, which is not served");
   // With CAs for client certificates, OpenSSL completes the chain itself.
   if (listener.tls->client_cert != ClientCertificate::none) return result;
   if (const std::string reason = chain_error(chain, listener.tls->cert); !reason.empty())
@@ -154,8 +170,12 @@ Result<std::vector<std::string>> check_certificate(const std::string& cert,
   const auto used = use_certificate(context.get(), {"the certificate file", "cert", contents},
                                     {"the key file", "key", contents});
   if (!used) return failure("The certificate cannot be used: {}.", used.error().text);
-  const std::string dates = certificate_date_error(SSL_CTX_get0_certificate(context.get()));
-  if (!dates.empty()) return failure("The certificate " + dates);
+  const std::vector<const X509*> served = served_certificates(context.get());
+  if (served.size() < split_chains(cert).size())
+    return failure("The key file must have a key for each server certificate.");
+  for (const X509* const certificate : served)
+    if (const std::string dates = certificate_date_error(certificate); !dates.empty())
+      return failure("The certificate " + dates);
   std::vector<std::string> warnings;
   if (const std::string reason = chain_error(cert, ""); !reason.empty())
     warnings.push_back("warning: the certificate " + reason);

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <set>
 #include <system_error>
 #include <vector>
 
@@ -156,6 +157,20 @@ std::string only_certificates(std::string_view pem) {
   std::string text;
   for (const ChainCertificate& one : certificates_in(pem)) text += pem_of(one.get());
   return text;
+}
+
+std::vector<std::string> split_chains(std::string_view pem) {
+  std::vector<std::string> chains;
+  std::set<int> key_types;
+  for (const ChainCertificate& certificate : certificates_in(pem)) {
+    const EVP_PKEY* const key = X509_get0_pubkey(certificate.get());
+    const int type = key == nullptr ? EVP_PKEY_NONE : EVP_PKEY_get_base_id(key);
+    const bool is_server = chains.empty() || X509_check_ca(certificate.get()) == 0;
+    if (is_server && key_types.insert(type).second) chains.emplace_back();
+    chains.back() += pem_of(certificate.get());
+  }
+  ERR_clear_error();
+  return chains;
 }
 
 std::vector<std::string> certificate_names(std::string_view pem) {

@@ -17,6 +17,10 @@ std::string missing_chain(std::string_view certificate, std::string_view authori
 // Returns the certificates of a PEM text, without keys and comments.
 std::string only_certificates(std::string_view pem);
 
+// Returns the chains of a PEM text, one for each type of key, such as ECDSA and RSA. A further
+// chain begins at a certificate that is not a CA and has a new type of key.
+std::vector<std::string> split_chains(std::string_view pem);
+
 // Returns the DNS names and IP addresses of the first certificate, or else its common name.
 std::vector<std::string> certificate_names(std::string_view pem);
 

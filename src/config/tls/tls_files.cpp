@@ -3,7 +3,9 @@
 #include "base/c_ptr.hpp"
 #include "base/fmt.hpp"
 #include "config/tls/bio.hpp"
+#include "config/tls/tls_chain.hpp"
 
+#include <algorithm>
 #include <array>
 #include <ctime>
 #include <memory>
@@ -60,6 +62,27 @@ Result<void> use_each(const TlsFile& file, Object* X509_INFO::*kind, const char*
   return count == 0 ? none() : Result<void>();
 }
 
+// Loads one chain and its key. Returns false, and loads nothing, if the key is not among `keys`.
+Result<bool> use_chain(SSL_CTX* context, const TlsFile& file, const std::string& chain,
+                       const std::vector<CPtr<EVP_PKEY, EVP_PKEY_free>>& keys) {
+  const Bio reader = pem_reader(chain);
+  const auto next = [&] {
+    return CPtr<X509, X509_free>(PEM_read_bio_X509(reader.get(), nullptr, nullptr, nullptr));
+  };
+  const auto own = next();
+  const auto key = std::ranges::find_if(keys, [&](const auto& candidate) {
+    return own && X509_check_private_key(own.get(), candidate.get()) == 1;
+  });
+  ERR_clear_error();
+  if (key == keys.end()) return false;
+  bool is_loaded = SSL_CTX_use_cert_and_key(context, own.get(), key->get(), nullptr, 1) == 1;
+  while (const auto issuer = next())
+    is_loaded = is_loaded && SSL_CTX_add1_chain_cert(context, issuer.get()) == 1;
+  if (!is_loaded) return failure("{} is refused by OpenSSL: {}", file.name, take_openssl_error());
+  ERR_clear_error();
+  return true;
+}
+
 std::string text_of(const ASN1_TIME* time) {
   const Bio memory = text_writer();
   ASN1_TIME_print(memory.get(), time);
@@ -80,22 +103,33 @@ Result<std::string> TlsFile::read() const {
   return failure("{}: {}", name, reason.substr(reason.starts_with(named) ? named.size() : 0));
 }
 
+std::vector<CPtr<EVP_PKEY, EVP_PKEY_free>> private_keys_in(std::string_view pem) {
+  std::vector<CPtr<EVP_PKEY, EVP_PKEY_free>> keys;
+  const Bio reader = text_reader(pem);
+  while (EVP_PKEY* key = PEM_read_bio_PrivateKey(reader.get(), nullptr, no_pass_phrase, nullptr))
+    keys.emplace_back(key);
+  ERR_clear_error();  // OpenSSL reports the end of the text as an error.
+  return keys;
+}
+
 Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFile& key) {
-  auto used = use_each(cert, &X509_INFO::x509, "certificate", [&](X509* one, bool is_first) {
-    return is_first ? SSL_CTX_use_certificate(context, one) == 1
-                    : SSL_CTX_add1_chain_cert(context, one) == 1;
+  // Unlike split_chains(), use_each() reports a damaged file and reads "TRUSTED CERTIFICATE".
+  const Bio certificates = text_writer();
+  auto parsed = use_each(cert, &X509_INFO::x509, "certificate", [&](X509* certificate, bool) {
+    return PEM_write_bio_X509(certificates.get(), certificate) == 1;
   });
-  if (!used) return used;
-  const auto text = key.read();
-  if (!text) return tl::unexpected(text.error());
-  const CPtr<EVP_PKEY, EVP_PKEY_free> secret(
-      PEM_read_bio_PrivateKey(pem_reader(*text).get(), nullptr, no_pass_phrase, nullptr));
-  if (!secret)
-    return failure("{} holds no unencrypted key in PEM format: {}", key.name, take_openssl_error());
-  // The first call compares key and certificate only if they use the same algorithm.
-  if (SSL_CTX_use_PrivateKey(context, secret.get()) == 1 && SSL_CTX_check_private_key(context) == 1)
-    return {};
-  ERR_clear_error();
+  if (!parsed) return parsed;
+  const auto keys = key.read().map(private_keys_in);
+  if (!keys) return tl::unexpected(keys.error());
+  if (keys->empty()) return failure("{} holds no unencrypted key in PEM format", key.name);
+  const std::vector<std::string> chains = split_chains(written_text(certificates));
+  Result<bool> has_key = false;
+  // The chain that is loaded last becomes the current one.
+  for (auto chain = chains.rbegin(); chain != chains.rend(); ++chain) {
+    has_key = use_chain(context, cert, *chain, *keys);
+    if (!has_key) return tl::unexpected(has_key.error());
+  }
+  if (*has_key) return {};
   return failure("{} does not match the certificate in {}", key.name, cert.name);
 }
 

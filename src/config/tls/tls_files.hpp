@@ -4,6 +4,7 @@
 // with errors written for an operator. The functions keep no state; any thread.
 #pragma once
 
+#include "base/c_ptr.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "config/file_contents.hpp"
@@ -12,7 +13,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include <openssl/evp.h>
 #include <openssl/types.h>
 
 struct ssl_session_st;  // SSL_SESSION
@@ -32,7 +35,10 @@ struct TlsFile {
 
 // Makes an encrypted key an error instead of a prompt, because a daemon has no terminal.
 void refuse_pass_phrases(SSL_CTX* context);
-// Loads a certificate chain and its private key. Fails if they do not match.
+// Returns the private keys of a PEM text, up to the first one that is encrypted or damaged.
+std::vector<CPtr<EVP_PKEY, EVP_PKEY_free>> private_keys_in(std::string_view pem);
+// Loads the file's chains (see split_chains()) and their keys, and makes the first chain the
+// context's current one. Fails if that chain has no key; a further chain without one is left out.
 Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFile& key);
 // Loads the CAs that verify the peer. If `announced`, a server lists them in its handshake, so that
 // the client knows which certificate to present. If the file has no root CA, its issuing CAs are

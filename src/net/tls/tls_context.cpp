@@ -164,6 +164,9 @@ int TlsContext::Callbacks::find_session(SSL* connection, const unsigned char* id
 int TlsContext::Callbacks::staple(SSL* connection, void* context) {
   const OcspStaple& staple = *static_cast<const TlsContext*>(context)->files_.staple;
   if (!staple_date_error(staple, unix_time_s()).empty()) return SSL_TLSEXT_ERR_NOACK;
+  // The response is about the first certificate of the file.
+  if (SSL_get_certificate(connection) != SSL_CTX_get0_certificate(SSL_get_SSL_CTX(connection)))
+    return SSL_TLSEXT_ERR_NOACK;
   void* const copy = OPENSSL_memdup(staple.der.data(), staple.der.size());  // OpenSSL frees it.
   if (copy == nullptr) return SSL_TLSEXT_ERR_NOACK;
   SSL_set_tlsext_status_ocsp_resp(connection, copy, static_cast<long>(staple.der.size()));
