@@ -235,7 +235,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "its current revocation list in 'crl'. Replace the file, and run 'tandemqctl tls reload'."},
     {Kind::tls_mismatch, "tls_mismatch", 1, 1min, 10min,
      "Its TLS settings are incompatible with port {detail}: {other}.",
-     "Update the device, or allow its version with 'tls_version' in the URL of the listener."},
+     "Update the device, or check 'min_version' and 'ciphers' in the URL of the listener. If it "
+     "needs an RSA certificate, 'tandemqctl tls issue' adds one from the pair's CA."},
     {Kind::tls_failed, "tls_failed", 3, 1min, 10min, "TLS fails on port {detail}: {other}.",
      "Compare the device's host name setting, CA certificate and clock with 'tandemqctl tls "
      "list'."},

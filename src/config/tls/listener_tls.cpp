@@ -137,6 +137,8 @@ Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
   find_expiries(listener, result);
   const std::vector<const X509*> served = served_certificates(result.context.get());
   if (served.empty()) return result;
+  for (const X509* const own : served)
+    result.key_types.push_back(EVP_PKEY_get_base_id(X509_get0_pubkey(own)));
   const X509* const certificate = served.front();
   result.certificate = listener.tls->cert;
   result.key = listener.tls->key;

@@ -31,6 +31,7 @@ struct ListenerContext {
   std::string warning;            // A warning if the certificate is expired or not yet valid.
   std::optional<OcspStaple> staple{};
   PskKeys psk{};
+  std::vector<int> key_types{};      // The type of each certificate's key, such as EVP_PKEY_RSA.
   std::vector<std::string> notes{};  // All other warnings.
   CertificateSummary summary{};
   Expiries expiries{};  // Everything that expires, except for the listener's own certificate.

@@ -20,6 +20,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kRecordBytes = 16'384;  // The largest payload of a record.
+constexpr int kOfferedCiphersMax = 256;       // Limits the work of explaining a failed handshake.
 
 bool should_retry(int error) {
   return error == EAGAIN || error == EWOULDBLOCK || error == EINTR;
@@ -81,6 +82,8 @@ HandshakeFailed::Kind reason_of_error() {
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_VERSION_TOO_LOW:
     case SSL_R_NO_SHARED_CIPHER:
+    case SSL_R_NO_SHARED_SIGNATURE_ALGORITHMS:
+    case SSL_R_NO_SUITABLE_KEY_SHARE:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
     case SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM:
       return Reason::tls_mismatch;
@@ -89,7 +92,32 @@ HandshakeFailed::Kind reason_of_error() {
   }
 }
 
-std::string text_of_error(const SSL* connection) {
+// Returns why the listener, which must have a certificate, can use none of the client's ciphers.
+std::string cipher_mismatch(const SSL* connection, const TlsContext& context) {
+  const STACK_OF(SSL_CIPHER)* const offered = SSL_get_client_ciphers(connection);
+  const STACK_OF(SSL_CIPHER)* const allowed = SSL_get_ciphers(connection);
+  bool has_rsa = false;
+  bool has_ecdsa = false;
+  const auto is_offered = [&](const SSL_CIPHER* cipher) {
+    for (int i = 0; i < std::min(sk_SSL_CIPHER_num(offered), kOfferedCiphersMax); ++i)
+      if (sk_SSL_CIPHER_value(offered, i) == cipher) return true;
+    return false;
+  };
+  for (int i = 0; i < sk_SSL_CIPHER_num(allowed); ++i) {
+    const SSL_CIPHER* const cipher = sk_SSL_CIPHER_value(allowed, i);
+    if (SSL_version(connection) >= TLS1_3_VERSION || !is_offered(cipher)) continue;
+    has_rsa = has_rsa || SSL_CIPHER_get_auth_nid(cipher) == NID_auth_rsa;
+    has_ecdsa = has_ecdsa || SSL_CIPHER_get_auth_nid(cipher) == NID_auth_ecdsa;
+  }
+  if (!has_rsa && !has_ecdsa) return "the listener allows none of the client's ciphers";
+  const std::vector<int>& key_types = context.files().key_types;
+  if ((has_rsa && std::ranges::count(key_types, EVP_PKEY_RSA) > 0) ||
+      (has_ecdsa && std::ranges::count(key_types, EVP_PKEY_EC) > 0))
+    return "there is no common curve, key exchange or signature algorithm";
+  return has_rsa ? "the client needs an RSA certificate" : "the client needs an ECDSA certificate";
+}
+
+std::string text_of_error(const SSL* connection, const TlsContext& context) {
   const unsigned long error = ERR_peek_error();
   const char* reason = ERR_reason_error_string(error);
   std::string text = reason == nullptr ? "the connection broke" : reason;
@@ -110,6 +138,8 @@ std::string text_of_error(const SSL* connection) {
       (reason_code == SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM ||
        reason_code == SSL_R_NO_SHARED_CIPHER))
     text += "; the client offered no identity from the listener's psk file";
+  else if (reason_code == SSL_R_NO_SHARED_CIPHER)
+    text += ": " + cipher_mismatch(connection, context);
   return text;
 }
 
@@ -212,7 +242,7 @@ TlsStream::Step TlsStream::handshake() {
       return Step::wants_output;
     default:
       if (failed_because_ == HandshakeFailed::Kind::other) failed_because_ = reason_of_error();
-      fail(text_of_error(ssl_.get()));
+      fail(text_of_error(ssl_.get(), *context_));
       return Step::failed;
   }
 }
@@ -265,7 +295,7 @@ ClientSocket::ReadResult TlsStream::read(std::span<char> buffer) {
     result.ended = true;
     if (error != SSL_ERROR_ZERO_RETURN) {
       result.error = EPROTO;
-      fail(text_of_error(ssl_.get()));
+      fail(text_of_error(ssl_.get(), *context_));
     }
     return result;
   }
@@ -281,7 +311,7 @@ ClientSocket::SendResult TlsStream::send(Outbox& outbox, WebSocketOutput* frames
     if (size <= 0) {
       if (SSL_get_error(ssl_.get(), size) == SSL_ERROR_WANT_WRITE)
         return ClientSocket::SendResult::blocked;
-      fail(text_of_error(ssl_.get()));
+      fail(text_of_error(ssl_.get(), *context_));
       return ClientSocket::SendResult::failed;
     }
     if (frames == nullptr) {
