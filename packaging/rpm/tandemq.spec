@@ -77,6 +77,8 @@ gzip --best --no-name %{buildroot}/usr/share/man/*/*
 /usr/lib/systemd/system/tandemq-doctor.timer
 /usr/lib/systemd/system/tandemq-pull.path
 /usr/lib/systemd/system/tandemq-pull.service
+/usr/lib/systemd/system/tandemq-renew.service
+/usr/lib/systemd/system/tandemq-renew.timer
 /usr/lib/systemd/system/tandemq-vip.service
 /usr/lib/systemd/system/tandemq-vip-restart.path
 /usr/lib/systemd/system/tandemq-vip-restart.service

@@ -205,13 +205,16 @@ constexpr Command kConfigCommands[] = {
     {.name = "tls issue",
      .group = Group::security,
      .description = "Reissues the server certificate from the pair's CA with new names. Devices "
-                    "that trust ca.crt need no change. It keeps the key, does not change "
+                    "that trust ca.crt need no change. It keeps the keys, adds an RSA key if there "
+                    "is none, does not change "
                     "certificates from other CAs, and then runs 'config reload'. Run it as root.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .response = Response::rows,
      .arguments = {text("name", "A host name or IP address to add. Repeat it, or use commas."),
                    flag("only", "Replace the current names with those of --name."),
+                   flag("if_due",
+                        "Only renew a certificate in its last year, as tandemq-renew.timer does."),
                    path("config",
                         "The configuration file (default: /etc/tandemq/tandemq.conf). The CA is in "
                         "the directory 'pair' next to it.")},

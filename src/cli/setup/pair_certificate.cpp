@@ -6,9 +6,12 @@
 #include "base/text.hpp"
 #include "base/time.hpp"
 #include "config/tls/bio.hpp"
+#include "config/tls/tls_chain.hpp"
+#include "config/tls/tls_files.hpp"
 
 #include <algorithm>
 #include <cstdint>
+#include <ctime>
 #include <string_view>
 #include <utility>
 
@@ -19,6 +22,7 @@
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
+#include <openssl/rsa.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
@@ -26,6 +30,10 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kValidity = Days(20 * 365);  // A device may never get another certificate.
+// Apple's systems refuse more than 825 days, and fill() adds one at the start.
+constexpr Seconds kServerValidity = Days(823);
+constexpr Seconds kRenewalLead = Days(365);
+constexpr unsigned kServerRsaBits = 2'048;  // The most that small devices support.
 constexpr int kSerialBits = 127;
 constexpr std::size_t kCommonNameSizeMax = 64;
 constexpr std::size_t kHostNameSizeMax = 253;
@@ -42,6 +50,13 @@ Certificate parse_certificate(const std::string& pem) {
 Key parse_key(const std::string& pem) {
   char password = '\0';
   return Key(PEM_read_bio_PrivateKey(text_reader(pem).get(), nullptr, nullptr, &password));
+}
+
+bool belong_together(const Certificate& certificate, const Key& key) {
+  const bool match =
+      certificate && key && X509_check_private_key(certificate.get(), key.get()) == 1;
+  ERR_clear_error();
+  return match;
 }
 
 bool add(X509* certificate, X509* issuer, int kind, const std::string& value) {
@@ -74,12 +89,13 @@ bool fill(X509* certificate, X509* issuer, EVP_PKEY* key, const std::string& com
          add(certificate, issuer, NID_authority_key_identifier, "keyid");
 }
 
-Result<CertificatePair> with_key(std::string certificate, EVP_PKEY* key) {
+Result<std::string> key_text(const Key& key) {
   const Bio pem = text_writer();
-  if (pem == nullptr ||
-      PEM_write_bio_PKCS8PrivateKey(pem.get(), key, nullptr, nullptr, 0, nullptr, nullptr) != 1)
-    return failure("OpenSSL cannot write a key.");
-  return CertificatePair{std::move(certificate), written_text(pem)};
+  if (key == nullptr || pem == nullptr ||
+      PEM_write_bio_PKCS8PrivateKey(pem.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) !=
+          1)
+    return failure("OpenSSL cannot make a key.");
+  return written_text(pem);
 }
 
 // A host name may begin with "*.". Node names may contain '_'.
@@ -114,21 +130,19 @@ Result<std::string> issue(const CertificatePair& ca, EVP_PKEY* key,
   if (!alt_names) return alt_names;
   const Certificate issuer = parse_certificate(ca.certificate);
   const Key issuer_key = parse_key(ca.key);
-  const bool match = issuer != nullptr && issuer_key != nullptr &&
-                     X509_check_private_key(issuer.get(), issuer_key.get()) == 1;
-  ERR_clear_error();
-  if (!match)
+  if (!belong_together(issuer, issuer_key))
     return failure("ca.key is not the key of ca.crt: copy both files from the other node.");
-  const ASN1_TIME* const end = X509_get0_notAfter(issuer.get());
-  if (X509_cmp_current_time(end) <= 0)
-    return failure("ca.crt has expired. Check the clock of this machine.");
+  if (const std::string reason = certificate_date_error(issuer.get()); !reason.empty())
+    return failure("ca.crt " + reason);
+  const std::time_t end =
+      std::min<std::time_t>(expiry_s(issuer.get()), std::time(nullptr) + kServerValidity.count());
   const Certificate certificate(X509_new());
   X509* const made = certificate.get();
   const Bio pem = text_writer();
   const bool fits = names.front().size() <= kCommonNameSizeMax;
-  const bool done = made != nullptr && pem != nullptr && key != nullptr &&
+  const bool done = made != nullptr && pem != nullptr &&
                     fill(made, issuer.get(), key, fits ? names.front() : "tandemq") &&
-                    X509_set1_notAfter(made, end) == 1 &&
+                    ASN1_TIME_set(X509_getm_notAfter(made), end) != nullptr &&
                     add(made, issuer.get(), NID_basic_constraints, "critical,CA:FALSE") &&
                     add(made, issuer.get(), NID_ext_key_usage, "serverAuth") &&
                     add(made, issuer.get(), NID_subject_alt_name, *alt_names) &&
@@ -137,6 +151,17 @@ Result<std::string> issue(const CertificatePair& ca, EVP_PKEY* key,
                     PEM_write_bio_X509(pem.get(), issuer.get()) == 1;
   if (!done) return failure("OpenSSL cannot make a certificate for '{}'.", names.front());
   return written_text(pem);
+}
+
+Result<std::string> issue_for_keys(const CertificatePair& ca, const std::string& keys,
+                                   const std::vector<std::string>& names) {
+  std::string chains;
+  for (const Key& key : private_keys_in(keys)) {
+    auto chain = issue(ca, key.get(), canonical_names(names));
+    if (!chain) return chain;
+    chains += *chain;
+  }
+  return chains;
 }
 
 }  // namespace
@@ -157,21 +182,46 @@ Result<CertificatePair> make_pair_ca() {
                     X509_sign(made, key.get(), EVP_sha256()) > 0 &&
                     PEM_write_bio_X509(pem.get(), made) == 1;
   if (!done) return failure("OpenSSL cannot make a certificate authority.");
-  return with_key(written_text(pem), key.get());
+  return key_text(key).map([&](const std::string& text) {
+    return CertificatePair{written_text(pem), text};
+  });
 }
 
 Result<CertificatePair> make_pair_certificate(const CertificatePair& ca,
                                               const std::vector<std::string>& names) {
-  const Key key(EVP_EC_gen("P-256"));
-  auto certificate = issue(ca, key.get(), canonical_names(names));
-  if (!certificate) return tl::unexpected(certificate.error());
-  return with_key(std::move(*certificate), key.get());
+  // An RSA key is slow to make, so a wrong name is refused first.
+  if (const auto checked = subject_alt_names(canonical_names(names)); !checked)
+    return tl::unexpected(checked.error());
+  // The ECDSA key comes first, because older versions serve only the first one.
+  const auto keys = key_text(Key(EVP_EC_gen("P-256"))).and_then(with_rsa_key);
+  if (!keys) return tl::unexpected(keys.error());
+  return issue_for_keys(ca, *keys, names).map([&](const std::string& chains) {
+    return CertificatePair{chains, *keys};
+  });
 }
 
-Result<std::string> reissue_certificate(const CertificatePair& ca, const std::string& certificate,
+Result<std::string> reissue_certificate(const CertificatePair& ca, const CertificatePair& server,
                                         const std::vector<std::string>& names) {
-  const Certificate old = parse_certificate(certificate);
-  return issue(ca, old == nullptr ? nullptr : X509_get0_pubkey(old.get()), canonical_names(names));
+  if (!belong_together(parse_certificate(server.certificate), parse_key(server.key)))
+    return failure("The listener's key does not match its certificate.");
+  return issue_for_keys(ca, server.key, names);
+}
+
+Result<std::string> with_rsa_key(const std::string& keys) {
+  const auto is_rsa = [](const Key& key) { return EVP_PKEY_is_a(key.get(), "RSA") == 1; };
+  if (std::ranges::any_of(private_keys_in(keys), is_rsa)) return keys;
+  return key_text(Key(EVP_RSA_gen(kServerRsaBits))).map([&](const std::string& added) {
+    return keys + (keys.ends_with('\n') ? "" : "\n") + added;
+  });
+}
+
+bool needs_renewal(const std::string& ca_certificate, const std::string& certificate) {
+  const Certificate issuer = parse_certificate(ca_certificate);
+  const Certificate server = parse_certificate(certificate);
+  if (issuer == nullptr || server == nullptr) return false;
+  const std::int64_t end_s = expiry_s(server.get());
+  return X509_cmp_current_time(X509_get0_notBefore(server.get())) > 0 ||
+         (Seconds(end_s - std::time(nullptr)) < kRenewalLead && end_s < expiry_s(issuer.get()));
 }
 
 Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,
@@ -183,22 +233,7 @@ Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,
                          X509_verify(server.get(), X509_get0_pubkey(issuer.get())) == 1;
   ERR_clear_error();
   if (!is_signed) return failure("it is not a server certificate of this CA");
-  const CPtr<GENERAL_NAMES, GENERAL_NAMES_free> list(static_cast<GENERAL_NAMES*>(
-      X509_get_ext_d2i(server.get(), NID_subject_alt_name, nullptr, nullptr)));
-  std::vector<std::string> names;
-  for (int i = 0; i < sk_GENERAL_NAME_num(list.get()); ++i) {
-    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(list.get(), i);
-    if (name->type != GEN_DNS && name->type != GEN_IPADD) continue;
-    const ASN1_STRING* const value = name->type == GEN_DNS ? name->d.dNSName : name->d.iPAddress;
-    const unsigned char* const bytes = ASN1_STRING_get0_data(value);
-    const auto size = static_cast<std::size_t>(ASN1_STRING_length(value));
-    if (name->type == GEN_DNS) {
-      names.emplace_back(reinterpret_cast<const char*>(bytes), size);
-    } else if (const auto address = ip_address_from(bytes, size)) {
-      names.push_back(format_ip_address(*address));
-    }
-  }
-  return canonical_names(names);
+  return canonical_names(certificate_names(certificate));
 }
 
 bool lacks_address(const std::string& certificate, const std::string& address) {

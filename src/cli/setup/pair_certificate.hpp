@@ -11,20 +11,26 @@
 namespace tandemq {
 
 struct CertificatePair {
-  std::string certificate;  // PEM. A server certificate is followed by the CA's certificate.
-  std::string key;          // PEM
+  std::string certificate;  // PEM. Each server certificate is followed by the CA's certificate.
+  std::string key;          // PEM. A server has one key for each certificate.
 };
 
-// Makes a CA that is valid for 20 years. Its server certificates expire with it.
+// Makes a CA that is valid for 20 years.
 Result<CertificatePair> make_pair_ca();
-// Makes a key and a server certificate. `names` are the host names and IP addresses by which
-// clients connect. Fails for any other name, and if the CA is damaged or has expired.
+// Makes an ECDSA and an RSA key, and a server certificate for each that lasts less than 825 days.
+// `names` are the host names and IP addresses by which clients connect. Fails for any other name,
+// and if the CA is damaged or is not valid now.
 Result<CertificatePair> make_pair_certificate(const CertificatePair& ca,
                                               const std::vector<std::string>& names);
-// Returns a new server certificate (PEM) for `names`, with the public key of `certificate`. Fails
-// if a name is not a host name or an IP address, or if the CA is damaged or has expired.
-Result<std::string> reissue_certificate(const CertificatePair& ca, const std::string& certificate,
+// Returns new certificates (PEM) for `names`, one for each key of `server`. Fails as
+// make_pair_certificate() does, and if the first key and certificate do not match.
+Result<std::string> reissue_certificate(const CertificatePair& ca, const CertificatePair& server,
                                         const std::vector<std::string>& names);
+// Returns `keys` (PEM), followed by a new RSA key if there is none.
+Result<std::string> with_rsa_key(const std::string& keys);
+// Returns whether a server certificate expires within a year and before its CA, or is not valid yet
+// because the clock was wrong when it was issued.
+bool needs_renewal(const std::string& ca_certificate, const std::string& certificate);
 // Returns the names in a server certificate. Fails unless this CA has signed the certificate, so
 // that a forged file cannot add a name to the next one.
 Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,

@@ -1,6 +1,8 @@
 // `tandemqctl tls issue` signs the server certificate again with the CA of the pair.
+// tandemq-renew.timer runs it with --if-due.
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "cli/config_command.hpp"
 #include "cli/config_pull.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
@@ -8,9 +10,11 @@
 #include "cli/setup/pair_certificate.hpp"
 #include "config/admin_address.hpp"
 #include "config/text_files.hpp"
+#include "config/tls/tls_chain.hpp"
 #include "os/path_owner.hpp"
 
-#include <set>
+#include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,12 +22,13 @@
 namespace tandemq {
 namespace {
 
+// The change of a certificate file or a key file.
 struct Reissue {
   std::string path;
   UnixUser user;  // The directory's owner, with whose rights root reads and writes the file.
   std::string before;
   std::string after;
-  std::vector<std::string> names;
+  std::vector<std::string> names{};  // Empty for a key file.
 };
 
 Result<CertificatePair> read_pair_ca(const std::string& directory) {
@@ -42,7 +47,28 @@ std::vector<std::string> requested_names(const Json& arguments) {
   return std::vector<std::string>(names.begin(), names.end());
 }
 
-// Returns the new content of each certificate file of a listener that the CA has signed.
+Result<Reissue> read_for_reissue(const std::string& path) {
+  const UnixUser user = owner_of(parent_directory(path));
+  const ActingAs acting(user);
+  return read_text_file(path).map([&](const std::string& text) {
+    return Reissue{path, user, text, text};
+  });
+}
+
+// Returns the keys to certify. With `adds_rsa`, adds the change of a file that lacks an RSA key to
+// `plan`. That file is written first, because a key without a certificate does no harm.
+Result<std::string> plan_keys(const std::string& path, bool adds_rsa, std::vector<Reissue>& plan) {
+  if (const auto planned = std::ranges::find(plan, path, &Reissue::path); planned != plan.end())
+    return planned->after;
+  const auto file = read_for_reissue(path);
+  if (!file) return tl::unexpected(file.error());
+  if (!adds_rsa) return file->before;
+  auto keys = with_rsa_key(file->before);
+  if (keys && *keys != file->before) plan.push_back({path, file->user, file->before, *keys});
+  return keys;
+}
+
+// Returns the new content of the files of each listener whose certificate the CA has signed.
 Result<std::vector<Reissue>> plan_reissues(const Json& arguments) {
   const std::string file = arguments.value("config", std::string(kConfigFile));
   const auto config = valid_config(load_config(file, {}));
@@ -50,32 +76,63 @@ Result<std::vector<Reissue>> plan_reissues(const Json& arguments) {
   const std::string directory = parent_directory(file) + "/pair";
   const auto ca = read_pair_ca(directory);
   if (!ca) return tl::unexpected(ca.error());
-  std::set<std::string> paths;
+  const bool if_due = arguments.value("if_due", false);
+  std::map<std::string, std::string> key_paths;
   for (const ListenerConfig& listener : tls_listeners(*config))
-    if (!listener.tls->cert.empty()) paths.insert(listener.tls->cert);
+    if (!listener.tls->cert.empty()) key_paths.emplace(listener.tls->cert, listener.tls->key);
   std::vector<Reissue> all;
-  for (const std::string& path : paths) {
-    const UnixUser user = owner_of(parent_directory(path));
-    const ActingAs acting(user);
-    auto before = read_text_file(path);
-    if (!before) return tl::unexpected(before.error());
-    auto names = issued_names(ca->certificate, *before);
+  for (const auto& [path, key_path] : key_paths) {
+    const auto old = read_for_reissue(path);
+    if (!old) return tl::unexpected(old.error());
+    auto names = issued_names(ca->certificate, old->before);
+    if (if_due && !(names && needs_renewal(ca->certificate, old->before))) continue;
     if (!names) {
       print_note(fmt::format("'{}' stays unchanged: {}.", path, names.error().text));
       continue;
     }
+    if (path == key_path) return failure("Move the key in '{}' to a file of its own.", path);
     if (arguments.value("only", false)) names->clear();
     for (std::string& name : requested_names(arguments)) names->push_back(std::move(name));
-    auto after = reissue_certificate(*ca, *before, *names);
+    const auto keys = plan_keys(key_path, !if_due, all);
+    if (!keys) return tl::unexpected(keys.error());
+    auto after = reissue_certificate(*ca, {old->before, *keys}, *names);
     if (!after) return tl::unexpected(after.error());
-    all.push_back({path, user, std::move(*before), std::move(*after), canonical_names(*names)});
+    all.push_back({path, old->user, old->before, std::move(*after), canonical_names(*names)});
   }
-  if (all.empty())
+  if (all.empty() && !if_due)
     return failure(
         "No listener has a certificate of the CA in {}. Ask the CA that has signed your "
         "certificate for a new one.",
         directory);
   return all;
+}
+
+// Returns the renewals that this node may apply unattended. A shared certificate is left to the
+// primary. Fails if the reload would apply somebody's edits, or would replace another certificate.
+Result<std::vector<Reissue>> unattended_renewals(const AdminClient& client,
+                                                 const std::vector<Reissue>& due) {
+  if (due.empty()) return due;
+  const auto status = client.ask("status");
+  if (!status) return tl::unexpected(status.error());
+  const auto served = client.ask_rows("tls list");
+  if (!served) return tl::unexpected(served.error());
+  std::vector<Reissue> renewals;
+  for (const Reissue& file : due) {
+    const auto row = std::ranges::find_if(*served, [&](const Json& listener) {
+      return text_of(listener, "certificate") == file.path;
+    });
+    if (row == served->end() ||
+        text_of(*row, "fingerprint") != summarize_certificate(file.before).fingerprint)
+      return failure(
+          "'{}' is not renewed, because the broker does not serve it: see 'tandemqctl config "
+          "diff'.",
+          file.path);
+    if (!row->contains("item") || text_of(*status, "role") == "primary") renewals.push_back(file);
+  }
+  std::vector<Finding> edits;
+  if (!renewals.empty()) add_unapplied_edits(client, edits);
+  if (!edits.empty()) return failure("The renewal has to wait: {}.", edits.front().text);
+  return renewals;
 }
 
 Result<void> write_certificate(const Reissue& one, const std::string& content) {
@@ -110,13 +167,22 @@ Result<void> apply_reissues(const AdminClient& client, const std::vector<Reissue
 int run_tls_issue(const AdminClient& client, const Request& request) {
   if (request.arguments.contains("only") && !request.arguments.contains("name"))
     return print_usage_error("--only needs at least one --name.");
-  pull_after_change(client);  // The other node may have changed the certificate.
-  const auto all = plan_reissues(request.arguments);
+  const bool if_due = request.arguments.value("if_due", false);
+  if (if_due && request.arguments.contains("name"))
+    return print_usage_error("--if-due keeps the names, so leave out --name.");
+  if (!if_due) pull_after_change(client);  // The other node may have changed the certificate.
+  auto all = plan_reissues(request.arguments);
+  if (all && if_due) all = unattended_renewals(client, *all);
   if (!all) return print_error(all.error());
+  if (all->empty()) {
+    print_note("This node has no certificate to renew.");
+    return kExitOk;
+  }
   if (const auto applied = apply_reissues(client, *all); !applied)
     return print_error(applied.error());
   std::vector<Json> rows;
-  for (const Reissue& one : *all) rows.push_back({{"certificate", one.path}, {"names", one.names}});
+  for (const Reissue& one : *all)
+    if (!one.names.empty()) rows.push_back({{"certificate", one.path}, {"names", one.names}});
   return print_rows(request, rows);
 }
 

@@ -57,7 +57,7 @@ ConsoleCallbacks::SessionResult enter(const std::string& word, const std::string
 }
 
 std::shared_ptr<SSL_CTX> test_context() {
-  const auto made = make_pair_certificate(make_pair_ca().value(), {"localhost"});
+  static const auto made = make_pair_certificate(make_pair_ca().value(), {"localhost"});
   REQUIRE(made);
   std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
   const auto read = [](const std::string& pem, const auto& use) {

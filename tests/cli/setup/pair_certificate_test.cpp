@@ -1,5 +1,7 @@
 #include "cli/setup/pair_certificate.hpp"
 
+#include "config/tls/tls_chain.hpp"
+
 #include <string>
 #include <vector>
 
@@ -17,8 +19,11 @@ TEST_CASE("a server certificate lists each name once, as clients compare it") {
   CHECK(issued_names(ca.certificate, server.value().certificate).value() ==
         NameList{long_name, "192.0.2.10", "2001:db8::a", "node_1", "*.example.com"});
   CHECK(server->certificate.ends_with(ca.certificate));
-  const auto next = reissue_certificate(ca, server->certificate, {"b"});
+  const auto next = reissue_certificate(ca, *server, {"b"});
   CHECK(issued_names(ca.certificate, next.value()).value() == NameList{"b"});
+  CHECK(split_chains(*next).size() == 2);
+  CHECK_FALSE(needs_renewal(ca.certificate, *next));
+  CHECK_FALSE(reissue_certificate(ca, {server->certificate, ca.key}, {"b"}));
 }
 
 TEST_CASE("a certificate is refused for anything but host names and addresses") {

@@ -1,5 +1,7 @@
 """`tandemqctl tls issue`. packages/test_pair_commands.py tests the CA that `pair create` makes."""
 
+import ssl
+
 import pytest
 
 from support.certificates import Authority, openssl
@@ -7,6 +9,8 @@ from support.ctl import ctl_of
 from support.devices import Devices
 from support.ports import free_port
 from support.profile import PASSWORD, USER
+from support.tls_client import TlsClient, rsa_only, s_client
+from support.wait import wait_until
 
 HERE = "127.0.0.1"
 LOGIN = {"user": USER, "password": PASSWORD}
@@ -17,28 +21,39 @@ class Site:
     """A broker with two listeners. One has a certificate of the CA in pair/, the other one a
     certificate of a company."""
 
-    def __init__(self, directory, daemon):
+    def __init__(self, directory, daemon, days=30, ca_days=7300):
         (directory / "pair").mkdir()
         self.ca, self.ca_key = directory / "pair/ca.crt", directory / "pair/ca.key"
         self.cert, self.key = directory / "pair/tls.crt", directory / "pair/tls.key"
         new = ("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
         openssl(*new, "-subj", "/CN=ca", "-addext", "keyUsage=keyCertSign", "-keyout", self.ca_key,
-                "-out", self.ca)
+                "-out", self.ca, "-days", ca_days)
         openssl(*new, "-subj", f"/CN={HERE}", "-CA", self.ca, "-CAkey", self.ca_key, "-addext",
                 f"subjectAltName=IP:{HERE},DNS:a", "-addext", "basicConstraints=CA:FALSE",
-                "-keyout", self.key, "-out", self.cert)
+                "-keyout", self.key, "-out", self.cert, "-days", days)
         self.company = Authority(directory / "company").issue("server")
         self.port, self.config = free_port(), directory / "tandemq.conf"
-        listeners = [f"mqtts://{HERE}:{self.port}?cert={self.cert}&key={self.key}",
+        listeners = [f"mqtts://0.0.0.0:{self.port}?cert={self.cert}&key={self.key}",
                      f"mqtts://{HERE}:{free_port()}?cert={self.company.cert}&key={self.company.key}"]
         self.config.write_text("".join(f"listener = {url}\n" for url in listeners))
-        self.ctl = ctl_of(daemon(*(f"--listener={url}" for url in listeners)))
+        self.rules = directory / "acl"
+        self.rules.write_text("pattern readwrite #\n")
+        self.broker = daemon(*(f"--listener={url}" for url in listeners),
+                             f"--auth.acl_file={self.rules}")
+        self.ctl = ctl_of(self.broker)
         self.words = ("tls", "issue", f"--config={self.config}")
 
     def issue(self, *words):
         [row] = self.ctl.rows(*self.words, *words)
         assert row["certificate"] == str(self.cert)
         return row["names"]
+
+    def lifetime_days(self, context=None):
+        context = context or ssl.create_default_context(cafile=str(self.ca))
+        with TlsClient(self.port, context, host=HERE) as client:
+            served = client.socket.getpeercert()
+        start, end = (ssl.cert_time_to_seconds(served[key]) for key in ("notBefore", "notAfter"))
+        return round((end - start) / 86400)
 
     def alternative_names(self):
         return openssl("x509", "-in", self.cert, "-noout", "-ext", "subjectAltName")
@@ -66,6 +81,43 @@ def test_devices_accept_the_new_certificate_with_the_ca_that_they_have(site, tmp
     devices.expect_trust(HERE, site.port, site.ca, LOGIN)
     assert WRONG_NAME in devices.mbedtls_error(HERE, site.port, site.ca, "a")
     assert site.company.cert.read_text() == company
+
+
+def test_the_advice_for_a_device_with_only_rsa_works(site):
+    with pytest.raises(ssl.SSLError):
+        site.lifetime_days(rsa_only(site.ca))
+    wait_until(lambda: "needs an RSA certificate" in str(site.ctl.rows("problems")), "the problem",
+               site.broker.text)
+    assert "tandemqctl tls issue" in str(site.ctl.rows("problems"))
+    ecdsa_key = site.key.read_text()
+    site.issue()
+    keys = site.key.read_text()
+    site.issue()
+    assert keys.startswith(ecdsa_key) and site.key.read_text() == keys
+    assert site.lifetime_days(rsa_only(site.ca)) == site.lifetime_days() == 824
+    assert "signature type: RSA" in s_client(site.port, "-tls1_2", "-sigalgs", "RSA+SHA256")
+    for version in ("-tls1_2", "-tls1_3"):  # ECDSA costs the broker much less.
+        assert "signature type: ECDSA" in s_client(site.port, version)
+
+
+@pytest.mark.parametrize("days, ca_days, days_after", [
+    (364, 7300, 824), (366, 7300, 366), (7300, 7300, 7300), (30, 100, 101), (100, 100, 100)])
+def test_a_certificate_is_renewed_in_its_last_year(tmp_path, daemon, days, ca_days, days_after):
+    site = Site(tmp_path, daemon, days, ca_days)
+    kept = {path: path.read_text() for path in (site.key, site.ca, site.company.cert)}
+    site.ctl.text(*site.words, "--if-due")
+    assert site.lifetime_days() == days_after
+    assert site.ctl.rows(*site.words, "--if-due") == []
+    assert kept == {path: path.read_text() for path in kept}
+
+
+def test_a_renewal_applies_no_edit_and_replaces_no_other_certificate(site):
+    site.rules.write_text("pattern read #\n")
+    assert "acl has an edit" in site.ctl.refused(*site.words, "--if-due")
+    assert site.lifetime_days() == 30
+    assert site.broker.ask("tls set", cert_pem=site.company.cert.read_text(),
+                           key_pem=site.company.key.read_text(), force=True)
+    assert "does not serve it" in site.ctl.refused(*site.words, "--if-due")
 
 
 def test_a_refused_command_changes_nothing(site):

@@ -143,6 +143,7 @@ def test_apt_and_rpm_install_what_is_signed(machines, repo, tmp_path):
     keep_message(machine)
     assert machine.unit("ActiveState", of="tandemq-witness-change.path") == ["active"]
     assert machine.unit("LoadState", of="tandemq-witness-change.service") == ["loaded"]
+    assert machine.unit("ActiveState", of="tandemq-renew.timer") == ["active"]
 
     newer = make_and_copy(["rpm", "VERSION=99"], "rpm/*/tandemq-[0-9]*.rpm", tmp_path)
     machine.copy(newer, "/srv/newer.rpm")

@@ -12,6 +12,7 @@ from support.machine import TIMEOUT_S
 from support.netns import VIP, address
 from support.pairing import (ONE_PAIR_AT_A_TIME, USER, add_user, await_invitation, creating,
                              expect_files, files_of, interrupt, pair_up, running, serves)
+from support.tls_client import TlsClient, rsa_only
 from support.wait import wait_until
 
 pytestmark = ONE_PAIR_AT_A_TIME
@@ -51,10 +52,14 @@ def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare, tmp_
     for one in bare:  # Root trusts the settings, so the broker must not be able to change them.
         assert one.run("find", "/etc/tandemq", "-name", "*.conf", "-not", "-user", "root") == ""
         assert one.run("stat", "--format=%U %a", "/etc/tandemq/pair/ca.key") == "root 600\n"
+        assert one.unit("ActiveState", of="tandemq-renew.timer") == ["active"]
+        one.run("systemctl", "start", "tandemq-renew.service")
     devices, ca = Devices(tmp_path), tmp_path / "ca.crt"
     ca.write_text(a.run("cat", "/etc/tandemq/pair/ca.crt"))
     with a.network.inside("client"):
         devices.expect_trust(VIP, 8883, ca, USER, "a", "b", address("clients", "b"))
+        with TlsClient(8883, rsa_only(ca), host=VIP, address=VIP) as client:
+            client.connect(**USER)
         b.run("tandemqctl", "tls", "issue", "--name=mqtt.example.com")  # On the standby.
         devices.expect_trust(VIP, 8883, ca, USER, "mqtt.example.com")
     a.write("/root/thief.conf", "[thief]\naddress = mqtt://127.0.0.1:9\ntopic = x out 1\n"

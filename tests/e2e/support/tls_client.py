@@ -28,6 +28,14 @@ def context(authority, certificate=None, version=None, check=True):
     return made
 
 
+def rsa_only(ca):
+    """Returns the TLS context of a client with the only cipher of many Tasmota devices."""
+    made = ssl.create_default_context(cafile=str(ca))
+    made.maximum_version = ssl.TLSVersion.TLSv1_2
+    made.set_ciphers("ECDHE-RSA-AES128-GCM-SHA256")
+    return made
+
+
 class TlsClient(Client):
     def __init__(self, port, of, version=wire.V5, session=None, host="localhost",
                  address="127.0.0.1"):
