@@ -121,9 +121,7 @@ ItemDiff diff_of_whole(ItemKind kind, const ItemContent& before, const ItemConte
   diff.summary = before ? "replaced, SHA-256 " : "set, SHA-256 ";
   diff.summary += encode_hex(hash_of(after).substr(0, 4));
   if (kind != ItemKind::certificate || !before) return diff;
-  const std::vector<std::string> names = certificate_names(*after);
-  std::vector<std::string> lost = certificate_names(*before);
-  std::erase_if(lost, [&](const std::string& one) { return std::ranges::count(names, one) > 0; });
+  const std::vector<std::string> lost = lost_names(*after, *before);
   if (!lost.empty()) diff.summary += "; warning: no longer valid for " + join(lost);
   return diff;
 }

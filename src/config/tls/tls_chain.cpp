@@ -139,6 +139,24 @@ std::string find_issuer_file(const std::string& path, X509* certificate) {
   return {};
 }
 
+// Returns whether both certificates name the same issuer, and do not name different keys of it.
+bool has_same_issuer(X509* first, X509* second) {
+  const ASN1_OCTET_STRING* const first_key = X509_get0_authority_key_id(first);
+  const ASN1_OCTET_STRING* const second_key = X509_get0_authority_key_id(second);
+  return X509_issuer_name_cmp(first, second) == 0 &&
+         (first_key == nullptr || second_key == nullptr ||
+          ASN1_OCTET_STRING_cmp(first_key, second_key) == 0);
+}
+
+// Returns a bit for each way of comparing names by which the certificate is valid for `name`.
+unsigned name_matches(X509* certificate, const std::string& name) {
+  const auto as_host = [&](unsigned flags) {
+    return X509_check_host(certificate, name.data(), name.size(), flags, nullptr) == 1;
+  };
+  return (as_host(0) ? 1U : 0U) | (as_host(X509_CHECK_FLAG_NEVER_CHECK_SUBJECT) ? 2U : 0U) |
+         (X509_check_ip_asc(certificate, name.c_str(), 0) == 1 ? 4U : 0U);
+}
+
 }  // namespace
 
 std::string missing_chain(std::string_view certificate, std::string_view authorities) {
@@ -209,6 +227,33 @@ bool is_renewal_of(std::string_view pem, std::string_view old_pem) {
   return !chain.empty() && !old.empty() && certificate_names(pem) == certificate_names(old_pem) &&
          ASN1_TIME_compare(X509_get0_notBefore(chain.front().get()),
                            X509_get0_notBefore(old.front().get())) > 0;
+}
+
+std::vector<std::string> lost_names(std::string_view pem, std::string_view old_pem) {
+  const std::vector<ChainCertificate> chain = certificates_in(pem);
+  const std::vector<ChainCertificate> old = certificates_in(old_pem);
+  std::vector<std::string> lost = certificate_names(old_pem);
+  if (chain.empty()) return lost;
+  std::erase_if(lost, [&](const std::string& name) {
+    return (name_matches(old.front().get(), name) & ~name_matches(chain.front().get(), name)) == 0;
+  });
+  return lost;
+}
+
+void trust_as_before(X509_STORE* store, std::string_view pem, std::string_view old_pem) {
+  const std::vector<ChainCertificate> old = certificates_in(old_pem);
+  X509* const end = end_of_chain(old);
+  if (end == nullptr) return;
+  if (has_system_issuer(end)) {
+    X509_STORE_set_default_paths(store);
+  } else if (X509_self_signed(end, 1) == 1) {
+    X509_STORE_add_cert(store, end);
+  } else {
+    X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+    for (const ChainCertificate& certificate : certificates_in(pem))
+      if (has_same_issuer(certificate.get(), end)) X509_STORE_add_cert(store, certificate.get());
+  }
+  ERR_clear_error();
 }
 
 CertificateSummary summarize_certificate(std::string_view pem) {

@@ -28,6 +28,14 @@ std::vector<std::string> certificate_names(std::string_view pem);
 // later start date. Two revocation lists are compared by their issuer and date of issue.
 bool is_renewal_of(std::string_view pem, std::string_view old_pem);
 
+// Returns the names for which a client may accept the first certificate of `old_pem`, but not that
+// of `pem`.
+std::vector<std::string> lost_names(std::string_view pem, std::string_view old_pem);
+
+// Adds to `store` the CAs that a client which accepts the chain `old_pem` is sure to trust. If that
+// chain lacks its root, a certificate in `pem` that names the same issuer stands in for the root.
+void trust_as_before(X509_STORE* store, std::string_view pem, std::string_view old_pem);
+
 // The public facts about a server's certificate.
 struct CertificateSummary {
   std::string subject;  // As in RFC 2253: "CN=mqtt.example.com,O=Example".
