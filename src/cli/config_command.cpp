@@ -10,6 +10,7 @@
 #include "cli/terminal.hpp"
 #include "config/settings.hpp"
 #include "config/text_files.hpp"
+#include "config/tls/pkcs12.hpp"
 #include "config/tls/tls_chain.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
@@ -200,6 +201,17 @@ Result<std::vector<ItemEdit>> without_replaced_files(const AdminClient& client,
   return edits;
 }
 
+// Reads the files that `tls set` names: a certificate and a key in PEM, or one PKCS #12 file.
+Result<PemFiles> read_certificate_files(const Json& arguments) {
+  const auto cert = read_operator_file(text_of(arguments, "cert"));
+  if (!cert) return tl::unexpected(cert.error());
+  if (!arguments.contains("key"))
+    return read_pkcs12(*cert, pkcs12_needs_passphrase(*cert) ? read_passphrase() : "");
+  return read_operator_file(text_of(arguments, "key")).map([&](const std::string& key) {
+    return PemFiles{*cert, key};
+  });
+}
+
 }  // namespace
 
 Result<std::string> read_operator_file(const std::string& path) {
@@ -277,12 +289,11 @@ int run_config_apply(const AdminClient& client, const Request& request) {
 
 int run_tls_set(const AdminClient& client, const Request& request) {
   Json arguments = request.arguments;
-  for (const std::string name : {"cert", "key"}) {
-    const auto text = read_operator_file(text_of(arguments, name.c_str()));
-    if (!text) return print_error("Nothing was changed. " + text.error().text);
-    arguments.erase(name);
-    arguments[name + "_pem"] = *text;
-  }
+  const auto files = read_certificate_files(arguments);
+  if (!files) return print_error("Nothing was changed. " + files.error().text);
+  for (const char* const name : {"cert", "key"}) arguments.erase(name);
+  arguments["cert_pem"] = files->cert;
+  arguments["key_pem"] = files->key;
   // Only this process can look for a missing intermediate certificate next to the file.
   const std::string cert = text_of(arguments, "cert_pem");
   const std::string path = text_of(request.arguments, "cert");

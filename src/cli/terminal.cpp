@@ -81,6 +81,11 @@ Screen stdout_screen() {
   return {known ? size.ws_col : kDefaultColumns, !dumb && (plain == nullptr || *plain == '\0')};
 }
 
+std::string read_passphrase() {
+  const EchoOff echo_off;
+  return prompt_for("Passphrase: ");
+}
+
 std::string login_name() {
   const char* const person = std::getenv("SUDO_USER");
   if (person != nullptr && *person != '\0') return person;

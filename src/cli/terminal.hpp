@@ -17,6 +17,8 @@ std::string login_name();
 bool is_interactive();
 // Prints the question, and returns whether the answer is yes.
 bool user_confirms(const std::string& question);
+// Reads an existing passphrase: without echo from a terminal, or else from the standard input.
+std::string read_passphrase();
 // Reads a new password: twice and without echo from a terminal, otherwise the first line of the
 // standard input. Fails if it is empty, or if the two differ.
 Result<std::string> read_password();

@@ -4,6 +4,7 @@
 #include "admin/handlers/handlers.hpp"
 #include "config/shared_settings.hpp"
 #include "config/tls/listener_tls.hpp"
+#include "config/tls/pkcs12.hpp"
 #include "config/tls/tls_chain.hpp"
 #include "settings/config_items.hpp"
 #include "settings/managed_items.hpp"
@@ -72,11 +73,23 @@ Result<std::vector<ItemEdit>> certificate_edits(const Config& config, const std:
   return edits;
 }
 
+Result<PemFiles> uploaded_files(const Json& arguments) {
+  PemFiles files{text_of(arguments, "cert_pem"), text_of(arguments, "key_pem")};
+  const auto pkcs12 = get_payload(arguments, "pkcs12");
+  if (!pkcs12) return tl::unexpected(pkcs12.error());
+  if (std::max({files.cert.size(), files.key.size(), pkcs12->size()}) > kUploadedPemMax)
+    return failure("A certificate or a key cannot be larger than 1 MB.");
+  if (pkcs12->empty()) return files;
+  if (!files.cert.empty() || !files.key.empty())
+    return failure("Send either a PKCS #12 file, or a certificate and a key in PEM.");
+  return read_pkcs12(*pkcs12, text_of(arguments, "passphrase"));
+}
+
 Result<RowSource> replace_certificate(const AdminContext& admin, const Json& arguments) {
-  const std::string cert = text_of(arguments, "cert_pem");
-  const std::string key = text_of(arguments, "key_pem");
-  if (std::max(cert.size(), key.size()) > kUploadedPemMax)
-    return failure("Nothing was changed. A certificate or a key cannot be larger than 1 MB.");
+  const auto files = uploaded_files(arguments);
+  if (!files) return failure("Nothing was changed. " + files.error().text);
+  const std::string& cert = files->cert;
+  const std::string& key = files->key;
   const auto warnings = check_certificate(cert, key);
   if (!warnings) return failure("Nothing was changed. " + warnings.error().text);
   // The upload may hold the key too, and the listener's certificate file may be readable by all.

@@ -95,7 +95,7 @@ export function Upload({ label = 'Choose a file', accept, onText, ...rest }) {
     if (!file) return;
     try {
       if (file.size > UPLOAD_MAX) throw new Error(`${file.name} is larger than ${bytes(UPLOAD_MAX)}.`);
-      await onText(await file.text(), file.name);
+      await onText(await file.text(), file.name, file);
     } catch (error) {
       toast(error.message, 'bad');
     }

@@ -6,7 +6,7 @@ import {
 
 const SOON_MS = 30 * 86_400_000;
 const PEM_FILES = '.pem,.crt,.cer,.key';
-const NO_UPLOAD = { cert: '', key: '', port: '' };
+const NO_UPLOAD = { cert: '', key: '', port: '', pkcs12: null, passphrase: '' };
 
 const commonName = (subject) => harmless(/(?:^|,)CN=((?:\\.|[^,])+)/.exec(subject)?.[1] ?? subject);
 const spaced = (name) => harmless(name).replace(/(?<!\\),/g, ', ');
@@ -27,12 +27,19 @@ function Validity({ valid, expires_at: end }) {
 }
 
 function Replace({ listeners, close }) {
-  const [{ cert, key, port }, setUpload, discard] = useDraft('certificate upload', NO_UPLOAD);
+  const [{ cert, key, port, pkcs12, passphrase }, setUpload, discard] = useDraft('certificate upload', NO_UPLOAD);
   const setter = (name) => (value) => setUpload((old) => ({ ...old, [name]: value }));
   const leave = () => { discard(); close(); };  // The draft holds a private key.
   const hasKey = cert.includes('PRIVATE KEY');
+  const choose = async (text, name, file) => {
+    if (!/\.(p12|pfx)$/i.test(name)) return setUpload((old) => ({ ...old, cert: text, pkcs12: null }));
+    const characters = Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte));
+    return setter('pkcs12')({ name, base64: btoa(characters.join('')) });
+  };
   const review = async () => {
-    const args = { cert_pem: cert, key_pem: key || cert, ...(port && { port: Number(port) }) };
+    const files = pkcs12 ? { pkcs12_base64: pkcs12.base64, ...(passphrase && { passphrase }) }
+      : { cert_pem: cert, key_pem: key || cert };
+    const args = { ...files, ...(port && { port: Number(port) }) };
     const saved = await save('tls set', args, { title: 'Replace the certificate', submit: 'Replace certificate',
       done: 'The certificate was replaced.', extra: html`<p class="muted">Connected devices stay connected. New
         connections get the new certificate, so each device must trust its CA.</p>` })
@@ -42,13 +49,17 @@ function Replace({ listeners, close }) {
   const choices = [['', 'All listeners'], ...listeners.map((row) => [String(row.port), row.listener])];
   return html`<${Dialog} title="Upload a certificate" wide onClose=${leave}>
     <${Form} submit="Review" onSubmit=${review} onCancel=${leave}>
-      <${Field} label="Certificate" type="textarea" mono required value=${cert} onInput=${setter('cert')}
-        placeholder="-----BEGIN CERTIFICATE-----"
-        hint="In PEM: the server's certificate, followed by those of its CAs, as in fullchain.pem." />
-      <div><${Upload} small label="Choose the certificate file" accept=${PEM_FILES} onText=${setter('cert')} /></div>
-      <${Field} label="Private key" type="textarea" mono required=${!hasKey} value=${key} onInput=${setter('key')}
-        hint=${hasKey ? 'The text above includes a key, so this may stay empty.' : 'In PEM, without a pass phrase.'} />
-      <div><${Upload} small label="Choose the key file" accept=${PEM_FILES} onText=${setter('key')} /></div>
+      ${!pkcs12 && html`
+        <${Field} label="Certificate" type="textarea" mono required value=${cert} onInput=${setter('cert')}
+          placeholder="-----BEGIN CERTIFICATE-----"
+          hint="In PEM: the server's certificate, followed by those of its CAs. Or choose a .pfx or .p12 file." />`}
+      <div><${Upload} small label="Choose the certificate file" accept=${`${PEM_FILES},.p12,.pfx`} onText=${choose} /></div>
+      ${pkcs12 ? html`
+        <${Field} label=${`Passphrase of ${pkcs12.name}`} type="password" value=${passphrase} onInput=${setter('passphrase')} />`
+    : html`
+        <${Field} label="Private key" type="textarea" mono required=${!hasKey} value=${key} onInput=${setter('key')}
+          hint=${hasKey ? 'The text above includes a key, so this may stay empty.' : 'In PEM, without a pass phrase.'} />
+        <div><${Upload} small label="Choose the key file" accept=${PEM_FILES} onText=${setter('key')} /></div>`}
       ${listeners.length > 1 && html`
         <${Field} label="Use it for" options=${choices} value=${port} onInput=${setter('port')} />`}<//><//>`;
 }

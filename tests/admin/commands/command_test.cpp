@@ -117,7 +117,8 @@ TEST_CASE("a request has content where a command line has a path") {
   CHECK(check_arguments(command, contents).has_value());
   CHECK_FALSE(check_arguments(command, contents, ArgumentSource::command_line).has_value());
   CHECK(problem("tls set", paths) == "'tls set' has no argument 'cert'.");
-  CHECK(problem("tls set", Json::object()) == "'tls set' needs CERT_PEM.");
+  CHECK(problem("tls set", {{"pkcs12_base64", "YQ=="}}).empty());
+  CHECK_FALSE(check_arguments(command, Json::object(), ArgumentSource::command_line).has_value());
   CHECK_FALSE(problem("passwd list", {{"password_file", "/etc/shadow"}}).empty());
   CHECK(usage_of(*find_command("passwd set")).find("--password=") == std::string::npos);
 }
