@@ -272,8 +272,9 @@ Result<ConfigRows> ConfigService::change(const View& view, ConfigEdits edits,
   Lines lines = proposal->setting_lines;
   lines.insert(lines.end(), proposal->file_lines.begin(), proposal->file_lines.end());
   // A standby has checked its own edits.
-  const auto harm = node_of_author(author).empty() ? count_harm(view, *proposal) : Lines();
+  auto harm = node_of_author(author).empty() ? count_harm(view, *proposal) : Lines();
   if (!harm) return unchanged(harm.error());
+  harm->insert(harm->end(), edits.harm.begin(), edits.harm.end());
   if (auto confirmed = check_confirmed(*harm, arguments); !confirmed)
     return tl::unexpected(std::move(confirmed.error()));
   for (const std::string& sentence : *harm) lines.push_back(harm_line(sentence));

@@ -206,8 +206,8 @@ constexpr Command kConfigCommands[] = {
      .group = Group::security,
      .description = "Reissues the server certificate from the pair's CA with new names. Devices "
                     "that trust ca.crt need no change. It keeps the keys, adds an RSA key if there "
-                    "is none, does not change "
-                    "certificates from other CAs, and then runs 'config reload'. Run it as root.",
+                    "is none, does not change certificates from other CAs, and then runs "
+                    "'config reload'. Run it as root.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .response = Response::rows,
@@ -224,7 +224,8 @@ constexpr Command kConfigCommands[] = {
      .group = Group::security,
      .description = "Replaces the listeners' certificate on both nodes. The console's certificate "
                     "is also replaced if it uses the same file. It checks the key, dates and "
-                    "chain, and warns about missing names. Existing connections stay open.",
+                    "chain, and refuses a certificate that the current clients would not accept. "
+                    "Existing connections stay open.",
      .effect = Effect::configures,
      .response = Response::rows,
      .arguments = {local(path_word("cert",
@@ -237,7 +238,8 @@ constexpr Command kConfigCommands[] = {
                    api_only(secret(text("pkcs12_base64", "A PKCS #12 file, instead of both."))),
                    api_only(secret(text("passphrase", "The passphrase of that file."))),
                    number("port", UINT16_MAX, "Only for the listener on this port."), kDryRun,
-                   kIfVersion, kAuthor},
+                   flag("force", "Install it even if clients would refuse it."), kIfVersion,
+                   kAuthor},
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "tls reload",

@@ -58,6 +58,7 @@ struct ConfigSources {
 struct ConfigEdits {
   std::vector<ItemEdit> items;
   std::vector<std::string> notes{};  // Lines for the operator that follow the diff.
+  std::vector<std::string> harm{};   // Sentences about harm that only the editor can foresee.
 };
 // Returns the edits of a command, or why it is refused. Runs on the thread of ConfigService.
 using ConfigEditor = std::function<Result<ConfigEdits>(const ConfigView&)>;

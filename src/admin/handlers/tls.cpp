@@ -3,6 +3,7 @@
 #include "admin/handlers/config_edit.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "config/shared_settings.hpp"
+#include "config/tls/certificate_trial.hpp"
 #include "config/tls/listener_tls.hpp"
 #include "config/tls/pkcs12.hpp"
 #include "config/tls/tls_chain.hpp"
@@ -13,6 +14,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -73,6 +75,38 @@ Result<std::vector<ItemEdit>> certificate_edits(const Config& config, const std:
   return edits;
 }
 
+// Returns why the clients of the listeners that use the edited files would no longer connect.
+Result<std::vector<std::string>> harm_to_tls_clients(const ConfigView& view,
+                                                     const std::vector<ItemEdit>& edits) {
+  FileContents before;
+  FileContents after;
+  std::set<std::string> edited;
+  for (const ItemFile& file : item_files(view.active)) {
+    const ItemKind kind = kind_of_item(file.name);
+    if (kind != ItemKind::certificate && kind != ItemKind::private_key &&
+        kind != ItemKind::authorities)
+      continue;
+    if (const ItemContent content = view.item(file.name).value_or(nullptr)) {
+      before.put(file.path, content);
+      after.put(file.path, content);
+    }
+    if (const auto edit = std::ranges::find(edits, file.name, &ItemEdit::name);
+        edit != edits.end()) {
+      after.put(file.path, edit->content);
+      edited.insert(file.path);
+    }
+  }
+  std::vector<std::string> harm;
+  for (const ListenerConfig& listener : view.active.listeners) {
+    if (!listener.tls || !edited.contains(listener.tls->cert)) continue;
+    auto reasons = try_certificate(listener, before, after);
+    if (!reasons) return reasons;
+    for (std::string& reason : *reasons)
+      if (std::ranges::count(harm, reason) == 0) harm.push_back(std::move(reason));
+  }
+  return harm;
+}
+
 Result<PemFiles> uploaded_files(const Json& arguments) {
   PemFiles files{text_of(arguments, "cert_pem"), text_of(arguments, "key_pem")};
   const auto pkcs12 = get_payload(arguments, "pkcs12");
@@ -93,10 +127,13 @@ Result<RowSource> replace_certificate(const AdminContext& admin, const Json& arg
   const auto warnings = check_certificate(cert, key);
   if (!warnings) return failure("Nothing was changed. " + warnings.error().text);
   // The upload may hold the key too, and the listener's certificate file may be readable by all.
-  const auto editor = [chain = only_certificates(cert), key, notes = *warnings,
-                       port = port_argument(arguments)](const ConfigView& view) {
-    return certificate_edits(view.active, chain, key, port).map([&](std::vector<ItemEdit> edits) {
-      return ConfigEdits{std::move(edits), notes};
+  const auto editor =
+      [chain = only_certificates(cert), key, notes = *warnings,
+       port = port_argument(arguments)](const ConfigView& view) -> Result<ConfigEdits> {
+    const auto edits = certificate_edits(view.active, chain, key, port);
+    if (!edits) return tl::unexpected(edits.error());
+    return harm_to_tls_clients(view, *edits).map([&](const std::vector<std::string>& harm) {
+      return ConfigEdits{*edits, notes, harm};
     });
   };
   return edit_config(admin, arguments, editor).map(single_page);

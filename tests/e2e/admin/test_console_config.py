@@ -182,7 +182,7 @@ def test_a_certificate_is_uploaded_and_its_ca_is_downloaded(daemon, tmp_path):
     assert "does not match" in admin.refused("tls set", **upload(new, old))
     assert "has expired" in admin.refused("tls set", **upload(authority.issue("past", dates=PAST)))
     admin.refused("tls set", status=400, cert=str(new.cert), key=str(new.key))
-    assert "no longer valid for old.example" in admin.lines("tls set", **upload(new))
+    assert "no longer valid for old.example" in admin.lines("tls set", force=True, **upload(new))
     assert ssl.get_server_certificate(("127.0.0.1", port)) == new.cert.read_text()
     assert admin("tls ca")["pem"] == ctl_of(one).text("tls", "ca") == authority.pem.read_text()
     audit = tmp_path / "audit"

@@ -37,7 +37,8 @@ class Chores:
         certificate = self.plant.company.issue("pair", san=f"IP:{VIP}")
         node.copy(certificate.cert, "/root/fullchain.pem")
         node.copy(certificate.key, "/root/privkey.pem")
-        self.plant.ctl(node, "tls", "set", "/root/fullchain.pem", "/root/privkey.pem")
+        force = () if self.fingerprint else ("--force",)  # The first one changes the CA.
+        self.plant.ctl(node, "tls", "set", "/root/fullchain.pem", "/root/privkey.pem", *force)
         self.fingerprint = certificate.fingerprint()
         self.done["certificates renewed"] += 1
 
