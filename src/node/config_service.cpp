@@ -222,7 +222,7 @@ Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
       put_in_force(proposal->built);
       for (const Lines* const lines : {&proposal->setting_lines, &proposal->file_lines})
         for (const std::string& line : *lines) parts_.log->info("start: {}", line);
-      parts_.node.audit_of (*proposal)();
+      std::invoke(parts_.node.audit_of(*proposal));
       lead_edits_ = std::move(proposal->edits);
       std::vector<ConfigPut> puts = std::move(proposal->change.blocks);
       puts.insert(puts.end(), proposal->change.commit.begin(), proposal->change.commit.end());
