@@ -176,6 +176,10 @@ void ConfigService::send_restrictions() {
   };
   post<Edits>(job, [this](const Result<Edits>& denials) {
     if (!denials) parts_.log->error("no restriction was applied: {}", denials.error().text);
+    if (!denials && ++start_attempts_ < kStartAttemptsMax) {
+      start_edits_at_ = parts_.runner.clock().now() + kStartRetryAfter;
+      return;
+    }
     if (std::exchange(configuration_.has_start_edits, false))
       configuration_.refusal.denials = denials.value_or(Edits());
   });
