@@ -21,7 +21,7 @@ class Site:
     """A broker with two listeners. One has a certificate of the CA in pair/, the other one a
     certificate of a company."""
 
-    def __init__(self, directory, daemon, days=30, ca_days=7300):
+    def __init__(self, directory, daemon, *options, days=30, ca_days=7300):
         (directory / "pair").mkdir()
         self.ca, self.ca_key = directory / "pair/ca.crt", directory / "pair/ca.key"
         self.cert, self.key = directory / "pair/tls.crt", directory / "pair/tls.key"
@@ -36,10 +36,7 @@ class Site:
         listeners = [f"mqtts://0.0.0.0:{self.port}?cert={self.cert}&key={self.key}",
                      f"mqtts://{HERE}:{free_port()}?cert={self.company.cert}&key={self.company.key}"]
         self.config.write_text("".join(f"listener = {url}\n" for url in listeners))
-        self.rules = directory / "acl"
-        self.rules.write_text("pattern readwrite #\n")
-        self.broker = daemon(*(f"--listener={url}" for url in listeners),
-                             f"--auth.acl_file={self.rules}")
+        self.broker = daemon(*(f"--listener={url}" for url in listeners), *options)
         self.ctl = ctl_of(self.broker)
         self.words = ("tls", "issue", f"--config={self.config}")
 
@@ -103,7 +100,7 @@ def test_the_advice_for_a_device_with_only_rsa_works(site):
 @pytest.mark.parametrize("days, ca_days, days_after", [
     (364, 7300, 824), (366, 7300, 366), (7300, 7300, 7300), (30, 100, 101), (100, 100, 100)])
 def test_a_certificate_is_renewed_in_its_last_year(tmp_path, daemon, days, ca_days, days_after):
-    site = Site(tmp_path, daemon, days, ca_days)
+    site = Site(tmp_path, daemon, days=days, ca_days=ca_days)
     kept = {path: path.read_text() for path in (site.key, site.ca, site.company.cert)}
     site.ctl.text(*site.words, "--if-due")
     assert site.lifetime_days() == days_after
@@ -111,13 +108,22 @@ def test_a_certificate_is_renewed_in_its_last_year(tmp_path, daemon, days, ca_da
     assert kept == {path: path.read_text() for path in kept}
 
 
-def test_a_renewal_applies_no_edit_and_replaces_no_other_certificate(site):
-    site.rules.write_text("pattern read #\n")
+def test_a_renewal_applies_no_edit_and_replaces_no_other_certificate(tmp_path, daemon):
+    rules = tmp_path / "acl"
+    rules.write_text("pattern readwrite #\n")
+    site = Site(tmp_path, daemon, f"--auth.acl_file={rules}")
+    rules.write_text("pattern read #\n")
     assert "acl has an edit" in site.ctl.refused(*site.words, "--if-due")
     assert site.lifetime_days() == 30
     assert site.broker.ask("tls set", cert_pem=site.company.cert.read_text(),
                            key_pem=site.company.key.read_text(), force=True)
     assert "does not serve it" in site.ctl.refused(*site.words, "--if-due")
+
+
+def test_a_standby_leaves_a_shared_certificate_to_the_primary(tmp_path, pair):
+    site = Site(tmp_path, lambda *options: pair(*options).standby)
+    assert site.ctl.rows(*site.words, "--if-due") == []
+    assert site.lifetime_days() == 30
 
 
 def test_a_refused_command_changes_nothing(site):

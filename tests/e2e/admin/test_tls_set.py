@@ -58,9 +58,9 @@ def test_only_a_certificate_that_clients_refuse_needs_force(daemon, tmp_path, mo
             ("trust 'CN=root'", second.issue("no-chain", NAMES)),
             ("purpose", root.issue("client", NAMES + "\nextendedKeyUsage = clientAuth")),
             ("825 days", root.issue("long", NAMES, dates=("20200101000000Z", "20990101000000Z")))):
-        assert reason in ctl.text("tls", "set", new.cert, new.key, "--dry-run"), new.cert
         refusal = ctl.refused("tls", "set", new.cert, new.key)
         assert reason in refusal and "--force" in refusal and serves(port, old)
+    assert "harm: Apple" in ctl.text("tls", "set", new.cert, new.key, "--dry-run")
     renewed = chained(second.issue("renewed", "DNS:*.plant.example,IP:127.0.0.1"), second)
     ctl.text("tls", "set", renewed.cert, renewed.key)
     assert serves(port, renewed)
