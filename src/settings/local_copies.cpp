@@ -70,8 +70,8 @@ bool is_default(const LocalCopy& copy) {
          hash_of(item_settings(Config())[copy.name]) == copy.hash;
 }
 
-// Returns the first version after `since` in which a node has moved a file to this name, or 0. Such
-// a version creates the item, or gives it the content of another item.
+// Returns the first version after `since` in which a node has moved another file to this name, or
+// 0. Such a version replaces the item's content with that of another item.
 std::uint64_t first_move_to(const std::string& name, std::uint64_t since,
                             const ConfigHistory& history) {
   for (const ItemChange& change : changes_of(history, {name})) {
@@ -80,7 +80,7 @@ std::uint64_t first_move_to(const std::string& name, std::uint64_t since,
     const auto is_source = [&change](const auto& item) {
       return !change.node.empty() && combined_hash({item.second.hash}) == change.hash;
     };
-    if (before->find(name) == nullptr || std::ranges::any_of(before->items, is_source))
+    if (before->find(name) != nullptr && std::ranges::any_of(before->items, is_source))
       return change.version;
   }
   return 0;
@@ -246,8 +246,10 @@ bool LocalCopies::has_arrived(const LocalCopy& copy, const Base& base,
   const StoredItem* const item = history.item(copy.name);
   if (source == nullptr || source->hash.empty()) return true;
   if (item == nullptr) return false;
+  if (item->hash == source->hash || first_move_to(base.former, base.named_in, history) != 0)
+    return true;
   const std::uint64_t changed_in = changes_of(history, {copy.name}).back().version;
-  if (item->hash == source->hash || changed_in <= base.named_in) return item->hash == source->hash;
+  if (changed_in <= base.named_in) return false;
   // This node may have changed the former item after the other node has moved the file.
   const bool is_source_taken = bases_.contains(base.former) && !bases_.at(base.former).path.empty();
   return is_source_taken || changed_in >= changes_of(history, {base.former}).back().version;

@@ -174,6 +174,15 @@ def test_listeners_keep_their_users_when_they_take_each_others_ports(daemon, tmp
         assert [publishers(ports[left]), publishers(ports[right])] == [{"anna"}, {"dora"}]
 
 
+def test_listeners_that_were_added_together_keep_their_users_in_an_exchange(daemon, tmp_path):
+    one, ports = daemon(configure(tmp_path, "false")), [free_port() for _ in USERS]
+    for user in USERS:
+        (tmp_path / user).write_text(passwd(user))
+    for users in itertools.permutations(USERS):
+        listen(one, {port: tmp_path / user for port, user in zip(ports, users)})
+        assert [publishers(port) for port in ports] == [{user} for user in users]
+
+
 def test_a_conflict_is_reported_by_the_start_that_moves_its_listener(daemon, tmp_path):
     port, file = free_port(), tmp_path / "users"
     file.write_text(passwd("anna", "carl"))
