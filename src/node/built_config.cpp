@@ -153,6 +153,8 @@ Result<BuiltConfig> build_config(const LocalConfigRef& local, const ConfigHistor
     if (!settings) return tl::unexpected(std::move(settings.error()));
     built.settings = std::move(*settings);
   }
+  // The old contexts know the CAs of the connected clients, which a new user does not check again.
+  if (differs_only_in_users(built, last)) return built;
   return built.certificates.load(config, files).map([&] { return std::move(built); });
 }
 

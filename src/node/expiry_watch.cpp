@@ -13,6 +13,19 @@ namespace {
 
 constexpr Seconds kExpiryReadInterval = 60s;
 
+// Only connected clients show which lists are needed, because a client may send its own CA.
+void note_missing_lists(Problems& problems, const ClientTrust& trust, Instant wall_time,
+                        Instant now) {
+  constexpr std::string_view kFinding =
+      "The revocation list of this CA is missing or not valid yet, so its connected devices "
+      "cannot connect again";
+  constexpr std::string_view kRemedy =
+      "Add its current list to the listener's 'crl' file. Then run 'tandemqctl tls reload'";
+  for (const auto& [authority, start] : trust.list_starts())
+    if (wall_time < start)
+      problems.record({ProblemKind::tls_file_expired, authority, {}, kFinding, kRemedy, 0}, now);
+}
+
 }  // namespace
 
 void ExpiryWatch::poll(DiskGuard& disk, const State& state, Instant now) {
@@ -51,8 +64,11 @@ void ExpiryWatch::note(Problems& problems, const Certificates& listeners, Instan
       problems.record({kind, item.name, {}, item.finding(wall_time), item.remedy(), 0}, now);
     }
   };
-  for (const auto& context : listeners.contexts())
-    if (context) record_due(context->files().expiries);
+  for (const auto& context : listeners.contexts()) {
+    if (!context) continue;
+    record_due(context->files().expiries);
+    note_missing_lists(problems, context->trust(), wall_time, now);
+  }
   record_due(of_startup_);
   record_due(of_outgoing_);
 }

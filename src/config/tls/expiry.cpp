@@ -67,7 +67,7 @@ class FileExpiries {
     const int key = X509_CRL_get_ext_by_NID(list, NID_authority_key_identifier, -1);
     add(X509_CRL_get_issuer(list),
         key < 0 ? nullptr : X509_EXTENSION_get_data(X509_CRL_get_ext(list, key)),
-        lifetime_between(X509_CRL_get0_lastUpdate(list), X509_CRL_get0_nextUpdate(list)));
+        lifetime_of(list));
   }
 
   void append_to(Expiries& all) const {
@@ -113,6 +113,10 @@ std::string Expiry::remedy() const {
 
 Lifetime lifetime_of(const X509* certificate) {
   return lifetime_between(X509_get0_notBefore(certificate), X509_get0_notAfter(certificate));
+}
+
+Lifetime lifetime_of(const X509_CRL* list) {
+  return lifetime_between(X509_CRL_get0_lastUpdate(list), X509_CRL_get0_nextUpdate(list));
 }
 
 void add_expiries(Expiries& all, Expiry::Kind kind, std::string_view setting,

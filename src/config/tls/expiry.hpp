@@ -39,6 +39,7 @@ struct Expiry {
 using Expiries = std::vector<Expiry>;
 
 Lifetime lifetime_of(const X509* certificate);
+Lifetime lifetime_of(const X509_CRL* list);
 
 // Adds the items of a PEM file that are due first, except for those whose renewal is in the file
 // too. Adds nothing if the path is empty or the file is unreadable, which its user reports. A large

@@ -17,6 +17,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kKnownIssuersMax = 1'000;
+constexpr std::size_t kNotedIssuersMax = 100;
 constexpr int kAuthoritiesMax = 10;  // Ends the search in a circular chain.
 
 std::atomic<std::uint64_t> next_trust_number{1};
@@ -179,7 +180,16 @@ std::optional<ClientTrust::Lists> ClientTrust::lists_of_issuer(const Proof& proo
   }
   Lists lists = lists_;
   std::erase_if(lists, [issuer](X509_CRL* list) { return !is_list_of(list, issuer); });
+  note_list_start(issuer, lists);
   return lists;
+}
+
+void ClientTrust::note_list_start(const X509* issuer, const Lists& lists) const {
+  if (lists_.empty() || list_starts_.size() >= kNotedIssuersMax) return;
+  Instant start = Instant::never();
+  for (const X509_CRL* const list : lists) start = std::min(start, lifetime_of(list).from);
+  Instant& noted = list_starts_[user_of(issuer, UserFrom::subject)];
+  noted = std::max(noted, start);  // Two CAs may have the same name.
 }
 
 bool ClientTrust::still_accepts(const TransportLogin& login) const {

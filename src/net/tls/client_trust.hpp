@@ -33,6 +33,9 @@ class ClientTrust {
   // Only a decision revokes it: an expired file or a missing revocation list does not. Checks
   // signatures once per chain of CAs, not once per client. Core thread.
   [[nodiscard]] bool still_accepts(const TransportLogin& login) const;
+  // Returns the CAs that still_accepts() has met, by name, each with the start of its first
+  // revocation list, or Instant::never() if the listener's lists lack it. Core thread.
+  [[nodiscard]] const std::map<std::string, Instant>& list_starts() const { return list_starts_; }
 
  private:
   struct Proof;
@@ -42,6 +45,7 @@ class ClientTrust {
   [[nodiscard]] bool has_revoked_authority(X509_STORE_CTX* check) const;
   // Returns the revocation lists of the client's CA, or nothing if that CA is not trusted.
   [[nodiscard]] std::optional<Lists> lists_of_issuer(const Proof& proof) const;
+  void note_list_start(const X509* issuer, const Lists& lists) const;
   // Returns the SHA-256 of the identity's pre-shared key, or an empty text if it has none.
   [[nodiscard]] std::string key_digest(const std::string& identity) const;
 
@@ -51,6 +55,7 @@ class ClientTrust {
   Lists lists_;                 // All revocation lists; `store_` owns them.
   // The results of lists_of_issuer(), by Proof::digest.
   mutable std::map<std::string, std::optional<Lists>> issuers_;
+  mutable std::map<std::string, Instant> list_starts_;
 };
 
 }  // namespace tandemq

@@ -52,6 +52,25 @@ def test_a_revocation_list_that_expires_is_blamed_and_disconnects_nobody(daemon,
         client.ping()
 
 
+def test_a_missing_list_is_a_problem_before_a_device_needs_it(daemon, tmp_path):
+    listener = Door(tmp_path)
+    authority = listener.authority
+    twin = Authority(tmp_path / "twin" / authority.directory.name)
+    faulty = twin.crl().read_text(), authority.crl(days(1, 9)).read_text()
+    lists = authority.crl()
+    broker = daemon(listener.asks_clients(crl=lists).option())
+    with listener.connected(authority.issue("press")) as client:
+        for number, text in enumerate(faulty):
+            lists.write_text(text)
+            ctl_of(broker).text("tls", "reload")
+            ctl_of(broker).text("passwd", "set", f"user{number}", "--kind=scram", input=b"secret")
+            assert "is missing" in await_problems(broker, "tls_file_expired", 1)["CN=authority"]
+            authority.crl()
+            ctl_of(broker).text("tls", "reload")
+            await_problems(broker, "tls_file_expired", 0)
+        client.ping()
+
+
 @pytest.mark.parametrize("state, lifetime", [("expiring", (-7100, 200)), ("expired", (-9, -1))])
 def test_every_file_is_watched(daemon, tmp_path, state, lifetime):
     listener = Door(tmp_path).asks_clients()

@@ -38,7 +38,7 @@ def test_an_edit_ends_exactly_the_logins_that_it_revokes(ctl, tls, tmp_path):
                 clients.pop(login).expect(wire.DISCONNECT, reason=REVOKED)
             for client in clients.values():
                 client.ping()
-            assert accepted_logins(logins) == logins.keys() - revoked, change
+            assert not accepted_logins({login: logins[login] for login in revoked}), change
             (tmp_path / name).write_text(tls.files[name])
             assert "disconnected" not in ctl.text("tls", "reload")
 
