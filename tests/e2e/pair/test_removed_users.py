@@ -52,10 +52,10 @@ def published_wills(node):
 
 
 def expect_only_bob_removed(node):
+    wait_until(lambda: not node.ask("sessions show", client="bob-empty"), "its end", node.text)
+    assert not published_wills(node) & {"gone/bob", "gone/bob/late"}
     found = wait_until(lambda: node.problem(ORPHAN), "the problem", node.text)
     assert found.startswith("bob-waiting: Its user 'bob'") and "\n" not in found
-    assert not node.ask("sessions show", client="bob-empty")
-    assert not published_wills(node) & {"gone/bob", "gone/bob/late"}
 
 
 @pytest.mark.parametrize("other_login", ["password", "token", "certificate", "service"])
@@ -79,15 +79,25 @@ def test_a_start_removes_only_the_user_that_has_left_the_file(daemon, tmp_path, 
         stack.enter_context(populate(node, "bob", by_password(node, "bob")))
         node.stop()
         users.write_text(users.read_text().replace(BOB, ""))
-        node.begin()
+        node.start()
     expect_only_bob_removed(node)
     assert published_wills(node) == {"gone/anna"}
     assert node.ask("sessions show", client="anna-empty")
 
 
+def test_a_rollback_of_a_stopped_node_removes_a_user(daemon, tmp_path):
+    node = daemon(f"--auth.password_file={written(tmp_path / 'users', ANNA)}", NO_GRACE)
+    ctl_of(node).text("passwd", "set", "bob", "--kind=scram", input=b"bob-password")
+    with populate(node, "bob", by_password(node, "bob")):
+        node.stop()
+    ctl_of(node).text("config", "rollback", "1", f"--data-dir={node.directory}/data", "--force")
+    node.start()
+    expect_only_bob_removed(node)
+
+
 def test_a_reload_removes_a_user_from_a_file_that_is_not_replicated(daemon, tmp_path):
     users, port = written(tmp_path / "users", BOB), free_port()
-    node = daemon(f"--listener=mqtt://127.0.0.1:{port}?password_file={users}",
+    node = daemon(f"--listener=mqtt://127.0.0.1:{port}?passwords={users}",
                   "--auth.anonymous=true")
 
     def connect(**options):
@@ -110,7 +120,7 @@ def test_a_kept_session_is_a_problem_until_its_client_returns(daemon, tmp_path):
                 users.write_text(text)
                 ctl_of(node).text("config", "reload")
         node.stop()
-        node.begin()
+        node.start()
         expect_only_bob_removed(node)
         as_user(node, "bob", client_id="bob-waiting", will=will_of("back"), **keep(wire.V5)).drop()
         await_away(node, "bob-waiting")
