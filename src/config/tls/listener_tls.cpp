@@ -8,12 +8,15 @@
 #include "config/tls/tls_files.hpp"
 
 #include <algorithm>
+#include <array>
 #include <ctime>
+#include <set>
 #include <string_view>
 #include <utility>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 namespace tandemq {
 namespace {
@@ -115,15 +118,48 @@ void find_expiries(const ListenerConfig& listener, ListenerContext& result) {
 }
 
 // Returns the context's certificates, one for each type of key, the earliest expiry first.
-std::vector<const X509*> served_certificates(SSL_CTX* context) {
+std::vector<X509*> served_certificates(SSL_CTX* context) {
   X509* const current = SSL_CTX_get0_certificate(context);
-  std::vector<const X509*> served;
+  std::vector<X509*> served;
   for (long which = SSL_CERT_SET_FIRST; SSL_CTX_set_current_cert(context, which) == 1;
        which = SSL_CERT_SET_NEXT)
     served.push_back(SSL_CTX_get0_certificate(context));
   SSL_CTX_select_current_cert(context, current);
   std::ranges::sort(served, {}, [](const X509* certificate) { return expiry_s(certificate); });
   return served;
+}
+
+// Warns of each issuing CA that use_ca_file() does not trust, unless it is in the server's chain.
+void note_untrusted_issuers(const TlsFile& ca, ListenerContext& result) {
+  X509_STORE* const store = SSL_CTX_get_cert_store(result.context.get());
+  if ((X509_VERIFY_PARAM_get_flags(X509_STORE_get0_param(store)) & X509_V_FLAG_PARTIAL_CHAIN) != 0)
+    return;
+  std::vector<X509*> stored;
+  const auto* const objects = X509_STORE_get0_objects(store);
+  for (int i = 0; i < sk_X509_OBJECT_num(objects); ++i)
+    if (X509* const found = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i)))
+      stored.push_back(found);
+  const auto issuer_of = [&stored](X509* certificate) -> X509* {
+    const auto found = std::ranges::find_if(stored, [certificate](X509* candidate) {
+      return X509_check_issued(candidate, certificate) == X509_V_OK;
+    });
+    return found == stored.end() ? nullptr : *found;
+  };
+  std::set<X509*> own_chains;
+  for (X509* link : served_certificates(result.context.get()))
+    while (link != nullptr && own_chains.insert(link).second) link = issuer_of(link);
+  for (X509* const authority : stored) {
+    if (own_chains.contains(authority) || X509_self_signed(authority, 0) == 1 ||
+        issuer_of(authority) != nullptr)
+      continue;
+    std::array<char, 512> subject{};
+    X509_NAME_oneline(X509_get_subject_name(authority), subject.data(),
+                      static_cast<int>(subject.size()));
+    result.notes.push_back(
+        fmt::format("{}: {} is not trusted by itself, because the file also has a root CA; add the "
+                    "CAs above it, or its devices may be refused",
+                    ca.name, subject.data()));
+  }
 }
 
 }  // namespace
@@ -135,7 +171,8 @@ Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
   if (auto filled = fill(result, listener, contents); !filled)
     return tl::unexpected(std::move(filled.error()));
   find_expiries(listener, result);
-  const std::vector<const X509*> served = served_certificates(result.context.get());
+  note_untrusted_issuers(file_of(listener, "ca", listener.tls->ca), result);
+  const std::vector<X509*> served = served_certificates(result.context.get());
   if (served.empty()) return result;
   for (const X509* const own : served)
     result.key_types.push_back(EVP_PKEY_get_base_id(X509_get0_pubkey(own)));
@@ -172,7 +209,7 @@ Result<std::vector<std::string>> check_certificate(const std::string& cert,
   const auto used = use_certificate(context.get(), {"the certificate file", "cert", contents},
                                     {"the key file", "key", contents});
   if (!used) return failure("The certificate cannot be used: {}.", used.error().text);
-  const std::vector<const X509*> served = served_certificates(context.get());
+  const std::vector<X509*> served = served_certificates(context.get());
   if (served.size() < split_chains(cert).size())
     return failure("The key file must have a key for each server certificate.");
   for (const X509* const certificate : served)

@@ -57,3 +57,12 @@ def test_a_rotation_keeps_connections_but_no_login_in_progress(ctl, tls, tmp_pat
             connected.ping()
             assert "disconnected: 1" in ctl.text("config", "set", "auth.keep_connections", "false")
         connected.expect(wire.DISCONNECT, reason=REVOKED)
+
+
+def test_an_issuing_ca_that_another_root_disables_is_a_warning(ctl, tls, tmp_path):
+    end = "-----END CERTIFICATE-----\n"
+    root, issuing, other = (text + end for text in tls.files["ca"].split(end)[:3])
+    for text, warns in ((issuing, False), (issuing + other, True), (issuing + other + root, False)):
+        (tmp_path / "ca").write_text(text)
+        ctl.text("tls", "reload")
+        assert ("/CN=stored is not trusted" in str(ctl.rows("tls", "list"))) == warns
