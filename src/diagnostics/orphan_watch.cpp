@@ -11,21 +11,7 @@ namespace {
 
 constexpr std::size_t kOrphanPage = 1'000;  // Sessions per poll.
 
-bool names_users_by_tls(const ListenerConfig& listener) {
-  const auto& tls = listener.tls;
-  return listener.proxy_user ||
-         (tls && tls->user_from != UserFrom::none &&
-          (tls->client_cert != ClientCertificate::none || !tls->psk.empty()));
-}
-
-// Returns whether only a user from a password file can resume a session that has a user. This finds
-// the removals that the log does not know, such as those before an import.
-bool needs_listed_user(const BrokerPolicy& policy) {
-  const Policy& logins = policy.access->policy();
-  return policy.config.auth.sessions_by_user && !logins.tokens && !logins.uses_http &&
-         std::ranges::none_of(policy.config.listeners, names_users_by_tls);
-}
-
+// The password files also reveal removals that the log does not know, as after an import.
 bool is_orphan(const BrokerContext& context, const Session* session) {
   if (session == nullptr || session->connected() || session->user_name.empty() ||
       session->outgoing.size() == 0)

@@ -13,8 +13,7 @@ std::vector<std::string> revocation_lines(const RevocationCounts& counts) {
   add("clients with a revoked login disconnected", counts.disconnected);
   add("clients with a revoked login kept by auth.keep_connections", counts.kept);
   add("sessions of removed users ended", counts.sessions);
-  add("sessions of removed users kept for their messages (see 'sessions delete')",
-      counts.kept_sessions);
+  add("sessions of removed users kept (see 'sessions delete')", counts.kept_sessions);
   return lines;
 }
 

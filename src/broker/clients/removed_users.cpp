@@ -34,6 +34,13 @@ void replace_note(Step& step, ConfigNote note, std::string text) {
     step.apply(ConfigPut{config_note_key(note), std::move(text)});
 }
 
+bool names_users_by_tls(const ListenerConfig& listener) {
+  const auto& tls = listener.tls;
+  return listener.proxy_user ||
+         (tls && tls->user_from != UserFrom::none &&
+          (tls->client_cert != ClientCertificate::none || !tls->psk.empty()));
+}
+
 }  // namespace
 
 ConfigPut begin_removal(const ConfigEntries& entries, const UserNames& users,
@@ -80,6 +87,18 @@ bool has_outlived_user(const BrokerContext& context, const Session& session) {
   return reader.ok() && session.suspended_at <= removed_at &&
          has_sorted_line(kept.substr(sizeof(std::uint64_t)), session.user_name) &&
          !context.policy.access->lists_user(session.user_name);
+}
+
+bool needs_listed_user(const BrokerPolicy& policy) {
+  const Policy& logins = policy.access->policy();
+  return policy.config.auth.sessions_by_user && !logins.tokens && !logins.uses_http &&
+         std::ranges::none_of(policy.config.listeners, names_users_by_tls);
+}
+
+std::string removal_text(const State& state) {
+  return std::string(note_text(state.config(), ConfigNote::removed_users))
+      .append("\n\n")
+      .append(note_text(state.config(), ConfigNote::deleted_users));
 }
 
 }  // namespace tandemq

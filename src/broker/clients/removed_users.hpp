@@ -34,5 +34,9 @@ bool is_user_gone(const BrokerContext& context, std::string_view user);
 bool loses_queues(const State& state, std::string_view user);
 // Returns whether the session has outlived the removal of its user, and no client has resumed it.
 bool has_outlived_user(const BrokerContext& context, const Session& session);
+// Returns whether only a user from a password file can resume a session that has a user.
+bool needs_listed_user(const BrokerPolicy& policy);
+// Returns a text that changes whenever the users of the open removal do.
+std::string removal_text(const State& state);
 
 }  // namespace tandemq

@@ -16,6 +16,7 @@ namespace {
 
 struct Revocation {
   std::uint64_t config_digest = 0;
+  std::string removal;  // The removal_text() with which the checks began.
   bool removes_users = false;
   UserNames kept_users;  // The removed users who still have sessions.
   std::function<void(RevocationCounts)> done;
@@ -24,6 +25,25 @@ struct Revocation {
   std::string last_will;           // The client id of the last will that was checked.
   std::size_t next_offline = 1;    // The id of the next session whose owner is checked.
 };
+
+// Returns whether a user who has left the password files may well return: with another kind of
+// login, or because the files were emptied by accident.
+bool removed_users_may_return(const BrokerPolicy& policy) {
+  if (!needs_listed_user(policy)) return true;
+  for (std::size_t listener = 0; listener <= policy.config.listeners.size(); ++listener)
+    if (policy.access->has_users(static_cast<std::uint16_t>(listener))) return false;
+  return true;
+}
+
+// Discards the will of a client whose certificate or key is revoked. Its session stays for a new
+// certificate or key, and counts as orphaned until then.
+void disown_device(Step& step, Connection& connection, Revocation& work) {
+  if (connection.will_set) discard_will(step, connection.client_id);
+  connection.will_set = false;
+  if (connection.user_name.empty()) return;
+  work.kept_users.insert(connection.user_name);
+  work.removes_users = true;
+}
 
 // The next three functions each check one item, and return false if none is left.
 bool revoke_next_connection(Step& step, Revocation& work) {
@@ -36,6 +56,7 @@ bool revoke_next_connection(Step& step, Revocation& work) {
     ++work.counts.kept;
   } else {
     ++work.counts.disconnected;
+    if (is_transport_revoked(step, *connection)) disown_device(step, *connection, work);
     refuse(step, *connection, mqtt::ReasonCode::administrative_action, kLoginRevoked);
   }
   return true;
@@ -63,7 +84,8 @@ bool revoke_next_session(Step& step, Revocation& work) {
   const AuthConfig& auth = step.context.policy.config.auth;
   if (auth.keep_connections || !auth.sessions_by_user) {
     work.kept_users.insert(user);
-  } else if (session->outgoing.size() > 0 && !loses_queues(step.state, user)) {
+  } else if (!loses_queues(step.state, user) &&
+             (session->outgoing.size() > 0 || removed_users_may_return(step.context.policy))) {
     ++work.counts.kept_sessions;
     work.kept_users.insert(user);
   } else {
@@ -76,15 +98,20 @@ bool revoke_next_session(Step& step, Revocation& work) {
 // Starts the checks from the beginning, for the configuration that is in the log now.
 void restart_checks(const State& state, Revocation& work) {
   work.config_digest = state.config().digest();
-  work.removes_users = has_open_removal(state);
+  work.removal = removal_text(state);
+  work.removes_users = has_open_removal(state) || !work.kept_users.empty();
   work.next_connected = work.next_offline = 1;
   work.last_will.clear();
   work.counts.kept = work.counts.kept_sessions = 0;
 }
 
 void continue_revocation(Step& step, const std::shared_ptr<Revocation>& work) {
-  // Another change may have added users to the removal between two slices.
-  if (work->config_digest != step.state.config().digest()) restart_checks(step.state, *work);
+  // Another change may have added users to the removal between two slices. Other changes must
+  // not restart the checks, or a stream of them would keep the last clients from being checked.
+  const std::uint64_t digest = step.state.config().digest();
+  if (std::exchange(work->config_digest, digest) != digest &&
+      work->removal != removal_text(step.state))
+    restart_checks(step.state, *work);
   while (revoke_next_connection(step, *work) || revoke_next_will(step, *work) ||
          revoke_next_session(step, *work))
     if (step.must_yield())

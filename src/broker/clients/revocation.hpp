@@ -13,7 +13,7 @@ struct RevocationCounts {
   std::size_t disconnected = 0;
   std::size_t kept = 0;           // The revoked connections that auth.keep_connections has spared.
   std::size_t sessions = 0;       // The stored sessions of removed users that were ended.
-  std::size_t kept_sessions = 0;  // Those that stay because they have messages.
+  std::size_t kept_sessions = 0;  // Those that stay for their messages or subscriptions.
 };
 
 // Disconnects the clients whose logins are no longer valid, discards the wills and the sessions of

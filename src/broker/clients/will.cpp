@@ -123,12 +123,17 @@ void keep_to_limits(Step& step, const std::string& client_id, Message& will) {
 }  // namespace
 
 // Makes no dead letter, because that would publish the payload after all.
-bool discard_revoked_will(Step& step, std::string_view client_id) {
+void discard_will(Step& step, std::string_view client_id) {
   const WillSet& will = step.state.wills().find(client_id)->second.will;
-  if (!is_user_gone(step.context, will.user_name)) return false;
   note_fate(step, will, Fate::refused);
   step.note_drop(DropReason::not_authorized, 1, client_id, will.message->topic);
   clear_will(step, client_id);
+}
+
+bool discard_revoked_will(Step& step, std::string_view client_id) {
+  const WillSet& will = step.state.wills().find(client_id)->second.will;
+  if (!is_user_gone(step.context, will.user_name)) return false;
+  discard_will(step, client_id);
   return true;
 }
 

@@ -18,6 +18,8 @@ mqtt::ReasonCode will_error(const BrokerContext& context, const LimitsConfig& of
 void set_will(Step& step, Connection& connection, const mqtt::Will& will);
 // Publishes the client's stored will now if `at` has passed, and otherwise sets a timer for it.
 void schedule_will(Step& step, std::string_view client_id, Instant at);
+// Discards the client's stored will, which must exist, and counts it as not authorized.
+void discard_will(Step& step, std::string_view client_id);
 // Discards the client's stored will, which must exist, if its user has been removed. Returns
 // whether it did.
 bool discard_revoked_will(Step& step, std::string_view client_id);

@@ -125,6 +125,22 @@ TEST_CASE("a removal that a crash interrupts after any slice publishes no will, 
   }
 }
 
+TEST_CASE("unrelated changes between the slices do not keep a revocation from ending") {
+  Lab lab(quiet(), policy_with_login("bob", "old"));
+  for (const char* const id : {"a", "b", "c", "d"}) join_with_old_password(lab, v5(id));
+  lab.context().ongoing.slice_is_over = [] { return true; };
+  bool is_done = false;
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  revoke_logins(step, [&is_done](RevocationCounts) { is_done = true; });
+  for (int i = 0; i < 100 && !is_done; ++i) {
+    end_removal(step, {std::to_string(i)});  // Changes the configuration, but removes nobody.
+    lab.primary().broker().tick(lab.now, lab.primary().effects());
+  }
+  lab.context().ongoing.slice_is_over = nullptr;
+  lab.settle();
+  CHECK(is_done);
+}
+
 TEST_CASE("a removal has exactly the users that were added to it") {
   const std::vector<std::string> names{"b", "a", "ab", "a b", "\xC3\xA4", std::string(40, 'a')};
   for (unsigned chosen = 0; chosen < 1U << names.size(); ++chosen) {

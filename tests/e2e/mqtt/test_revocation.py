@@ -83,6 +83,6 @@ def test_only_the_command_discards_the_messages_of_a_removed_user(daemon, tmp_pa
         ctl_of(broker).text("passwd", "delete", "bob", "--force")
     else:
         users.write_text("")
-        assert "kept for their messages" in ctl_of(broker).text("config", "reload")
-    assert not broker.ask("sessions show", client="empty")
+        assert "removed users kept" in ctl_of(broker).text("config", "reload")
+    assert bool(broker.ask("sessions show", client="empty")) != by_command
     assert bool(broker.ask("sessions show", client="waiting")) != by_command

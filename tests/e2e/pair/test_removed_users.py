@@ -51,11 +51,11 @@ def published_wills(node):
             if "topic" in row}
 
 
-def expect_only_bob_removed(node):
-    wait_until(lambda: not node.ask("sessions show", client="bob-empty"), "its end", node.text)
-    assert not published_wills(node) & {"gone/bob", "gone/bob/late"}
+def expect_only_bob_removed(node, may_return=False):
     found = wait_until(lambda: node.problem(ORPHAN), "the problem", node.text)
     assert found.startswith("bob-waiting: Its user 'bob'") and "\n" not in found
+    assert bool(node.ask("sessions show", client="bob-empty")) == may_return
+    assert not published_wills(node) & {"gone/bob", "gone/bob/late"}
 
 
 @pytest.mark.parametrize("other_login", ["password", "token", "certificate", "service"])
@@ -79,8 +79,8 @@ def test_a_start_removes_only_the_user_that_has_left_the_file(daemon, tmp_path, 
         stack.enter_context(populate(node, "bob", by_password(node, "bob")))
         node.stop()
         users.write_text(users.read_text().replace(BOB, ""))
-        node.start()
-    expect_only_bob_removed(node)
+        node.begin()
+    expect_only_bob_removed(node, may_return=other_login != "password")
     assert published_wills(node) == {"gone/anna"}
     assert node.ask("sessions show", client="anna-empty")
 
@@ -106,9 +106,20 @@ def test_a_reload_removes_a_user_from_a_file_that_is_not_replicated(daemon, tmp_
         return client
 
     with populate(node, "bob", connect):
-        users.write_text("")
+        users.write_text(ANNA)
         ctl_of(node).text("config", "reload")
     expect_only_bob_removed(node)
+
+
+def test_a_revoked_device_loses_its_will_and_its_session_is_reported(daemon, tmp_path):
+    listener = Door(tmp_path)
+    authority, device = listener.authority, listener.authority.issue("bob")
+    node = daemon(listener.asks_clients(crl=authority.crl()).option())
+    with populate(node, "bob", lambda **options: listener.connected(device, **options)):
+        authority.revoke(device)
+        authority.crl()
+        ctl_of(node).text("tls", "reload")
+    expect_only_bob_removed(node, may_return=True)
 
 
 def test_a_kept_session_is_a_problem_until_its_client_returns(daemon, tmp_path):
@@ -120,8 +131,8 @@ def test_a_kept_session_is_a_problem_until_its_client_returns(daemon, tmp_path):
                 users.write_text(text)
                 ctl_of(node).text("config", "reload")
         node.stop()
-        node.start()
-        expect_only_bob_removed(node)
+        node.begin()
+        expect_only_bob_removed(node, may_return=True)
         as_user(node, "bob", client_id="bob-waiting", will=will_of("back"), **keep(wire.V5)).drop()
         await_away(node, "bob-waiting")
         wait_until(lambda: not node.problem(ORPHAN), "the end of the problem", node.text)
