@@ -18,6 +18,7 @@
 #include "cli/printer.hpp"
 #include "cli/restart_command.hpp"
 #include "cli/service.hpp"
+#include "cli/settings_source.hpp"
 #include "cli/setup/keepalived_command.hpp"
 #include "cli/setup/node_change.hpp"
 #include "cli/setup/pair_wire.hpp"
@@ -49,7 +50,12 @@ Instant wall_time() {
 std::string socket_of(const Request& request) {
   if (!request.socket.empty()) return request.socket;
   const char* named = std::getenv("TANDEMQ_SOCKET");
-  return named != nullptr && *named != '\0' ? named : kDefaultSocket;
+  if (named != nullptr && *named != '\0') return named;
+  if (request.command->name != "tls issue") return kDefaultSocket;
+  // The renewal timer knows only the configuration file. The command itself reports its errors.
+  const auto config =
+      valid_config(load_config(request.arguments.value("config", std::string(kConfigFile)), {}));
+  return config ? config->admin_socket : kDefaultSocket;
 }
 
 // Sends the command to the broker, and prints the response as it arrives.

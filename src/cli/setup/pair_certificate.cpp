@@ -230,10 +230,30 @@ Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,
   const Certificate server = parse_certificate(certificate);
   const bool is_signed = issuer != nullptr && server != nullptr &&
                          X509_check_ca(server.get()) == 0 &&
+                         X509_get_ext_by_NID(server.get(), NID_subject_alt_name, -1) >= 0 &&
+                         (X509_get_extended_key_usage(server.get()) & XKU_SSL_SERVER) != 0 &&
                          X509_verify(server.get(), X509_get0_pubkey(issuer.get())) == 1;
   ERR_clear_error();
   if (!is_signed) return failure("it is not a server certificate of this CA");
   return canonical_names(certificate_names(certificate));
+}
+
+Result<std::string> certified_keys(const std::string& ca_certificate,
+                                   const CertificatePair& server) {
+  const auto names = issued_names(ca_certificate, server.certificate);
+  if (!names) return tl::unexpected(names.error());
+  std::string certified;
+  for (const Key& key : private_keys_in(server.key)) {
+    const auto certifies = [&](const std::string& chain) {
+      return belong_together(parse_certificate(chain), key) &&
+             issued_names(ca_certificate, chain) == *names;
+    };
+    if (std::ranges::none_of(split_chains(server.certificate), certifies)) continue;
+    auto text = key_text(key);
+    if (!text) return text;
+    certified += *text;
+  }
+  return certified;
 }
 
 bool lacks_address(const std::string& certificate, const std::string& address) {

@@ -35,6 +35,9 @@ bool needs_renewal(const std::string& ca_certificate, const std::string& certifi
 // that a forged file cannot add a name to the next one.
 Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,
                                               const std::string& certificate);
+// Returns those keys of `server` (PEM) that this CA has already certified for its names.
+Result<std::string> certified_keys(const std::string& ca_certificate,
+                                   const CertificatePair& server);
 // Returns true if `certificate` (PEM) can be parsed and is not valid for the IP address.
 bool lacks_address(const std::string& certificate, const std::string& address);
 // Returns each name once and in the form in which clients compare it: 2001:db8::a, plant.example.

@@ -14,6 +14,8 @@
 #include "os/path_owner.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
@@ -93,7 +95,8 @@ Result<std::vector<Reissue>> plan_reissues(const Json& arguments) {
     if (path == key_path) return failure("Move the key in '{}' to a file of its own.", path);
     if (arguments.value("only", false)) names->clear();
     for (std::string& name : requested_names(arguments)) names->push_back(std::move(name));
-    const auto keys = plan_keys(key_path, !if_due, all);
+    auto keys = plan_keys(key_path, !if_due, all);
+    if (keys && if_due) keys = certified_keys(ca->certificate, {old->before, *keys});
     if (!keys) return tl::unexpected(keys.error());
     auto after = reissue_certificate(*ca, {old->before, *keys}, *names);
     if (!after) return tl::unexpected(after.error());
@@ -105,6 +108,17 @@ Result<std::vector<Reissue>> plan_reissues(const Json& arguments) {
         "certificate for a new one.",
         directory);
   return all;
+}
+
+// A wrong clock makes a good certificate look due, and its successor unusable. `served` is a row of
+// `tls list`. Without a peer to compare with, the time must at least be within its lifetime.
+bool is_clock_plausible(const Json& status, const Json& served) {
+  const Json peer = status.value("peer", Json());
+  if (peer.contains("clock_offset_ms") && peer.value("connected", false))
+    return std::chrono::abs(Milliseconds(peer.value("clock_offset_ms", std::int64_t{0}))) < 1h;
+  const Instant end{served.value("expires_at", std::int64_t{0})};
+  const Milliseconds left = end - to_instant(std::chrono::system_clock::now());
+  return left > 0s && left <= Seconds(served.value("lifetime_s", std::int64_t{0}));
 }
 
 // Returns the renewals that this node may apply unattended. A shared certificate is left to the
@@ -127,7 +141,13 @@ Result<std::vector<Reissue>> unattended_renewals(const AdminClient& client,
           "'{}' is not renewed, because the broker does not serve it: see 'tandemqctl config "
           "diff'.",
           file.path);
-    if (!row->contains("item") || text_of(*status, "role") == "primary") renewals.push_back(file);
+    if (row->contains("item") && text_of(*status, "role") != "primary") continue;
+    if (!is_clock_plausible(*status, *row))
+      return failure(
+          "'{}' is not renewed, because the clock may be wrong. Check the clock of each node, and "
+          "then run 'tandemqctl tls issue'.",
+          file.path);
+    renewals.push_back(file);
   }
   std::vector<Finding> edits;
   if (!renewals.empty()) add_unapplied_edits(client, edits);

@@ -1,12 +1,14 @@
 """`tandemqctl tls issue`. packages/test_pair_commands.py tests the CA that `pair create` makes."""
 
 import ssl
+import subprocess
 
 import pytest
 
-from support.certificates import Authority, openssl
+from support.certificates import PAST, Authority, openssl
 from support.ctl import ctl_of
 from support.devices import Devices
+from support.paths import CTL
 from support.ports import free_port
 from support.profile import PASSWORD, USER
 from support.tls_client import TlsClient, rsa_only, s_client
@@ -137,3 +139,25 @@ def test_a_refused_command_changes_nothing(site):
     assert "No listener has a certificate of the CA" in site.ctl.refused(*site.words)
     site.ca_key.unlink()
     assert str(site.ca_key) in site.ctl.refused(*site.words)
+
+
+def test_the_timer_finds_the_socket_and_certifies_no_new_key(site):
+    site.config.write_text(site.config.read_text() + f"admin.socket = {site.ctl.socket}\n")
+    site.key.write_text(site.key.read_text() + site.company.key.read_text())
+    site.ctl.text("config", "reload")
+    subprocess.run([CTL, *site.words, "--if-due"], check=True, timeout=60)
+    assert site.lifetime_days() == 824
+    assert site.cert.read_text().count("BEGIN CERTIFICATE") == 2  # The server's and the CA's.
+
+
+@pytest.mark.parametrize("fault, words, refusal", [
+    ({"dates": PAST}, ["--if-due"], "the clock may be wrong"),
+    ({"san": None}, [], "No listener has a certificate of the CA")])
+def test_a_doubtful_certificate_is_not_renewed(daemon, tmp_path, fault, words, refusal):
+    authority, config = Authority(tmp_path / "pair"), tmp_path / "tandemq.conf"
+    (tmp_path / "pair/ca.crt").write_text(authority.pem.read_text())
+    own = authority.issue("own", **fault)
+    url = f"mqtts://{HERE}:{free_port()}?cert={own.cert}&key={own.key}"
+    config.write_text(f"listener = {url}\n")
+    ctl = ctl_of(daemon(f"--listener={url}"))
+    assert refusal in ctl.refused("tls", "issue", f"--config={config}", *words)
