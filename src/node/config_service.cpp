@@ -346,7 +346,11 @@ Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool fo
       return read_view().and_then([&](const View& next) { return reload_now(next, force); });
     }
   auto edits = configuration_.own_edits(reviewed, view.history, force);
-  if (!edits) return refuse(edits.error(), true);
+  if (!edits) {  // The advice for a conflict is --force, which accepts harm too.
+    for (const std::string& harm : harm_of_reload(view, reviewed).value_or(Lines()))
+      append_item(edits.error().text, harm, " ");
+    return refuse(edits.error(), true);
+  }
   // Until its first version arrives, a standby has only its own files.
   if (!view.leads && view.history.newest() == nullptr) edits->clear();
   auto proposal = propose_config({*edits, author, view.now}, local, view.history, view.in_force);

@@ -52,10 +52,7 @@ Result<ConfigProposal> ConfigService::check_file_edits(const View& view, ConfigP
 Result<ConfigService::Lines> ConfigService::harm_of_reload(const View& view,
                                                            const std::vector<LocalCopy>& reviewed) {
   auto edits = edits_of(reviewed, view.history, true).value_or(std::vector<ItemEdit>());
-  std::erase_if(edits, [](const ItemEdit& edit) {
-    return !edit.name.starts_with("limits.") && edit.name != "queue_full" &&
-           edit.name != kBridgesItem;
-  });
+  std::erase_if(edits, [](const ItemEdit& edit) { return !may_do_harm(edit.name); });
   if (edits.empty() || view.history.newest() == nullptr) return Lines();
   const auto proposal =
       propose_config({edits, {}, view.now}, view.in_force.local, view.history, view.in_force);

@@ -102,8 +102,11 @@ std::string_view name_of(CopyState state) {
 Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
                                        const ConfigHistory& history, bool force) {
   std::vector<ItemEdit> edits;
-  const bool forces_unused =
-      force && std::ranges::count(reviewed, CopyState::conflict, &LocalCopy::state) == 0;
+  const auto may_need_force = [](const LocalCopy& copy) {
+    return copy.state == CopyState::conflict ||
+           (copy.state == CopyState::edited && may_do_harm(copy.name));
+  };
+  const bool forces_unused = force && std::ranges::none_of(reviewed, may_need_force);
   for (const LocalCopy& copy : reviewed) {
     if (copy.state == CopyState::unreadable) return failure("{}: {}", copy.name, copy.error);
     if (copy.state == CopyState::conflict && !force) return failure(conflict_text(copy, history));
@@ -140,6 +143,10 @@ ItemContent active_content(const LocalCopy& reviewed, const ConfigHistory& histo
 
 bool is_users_or_rules(ItemKind kind) {
   return kind == ItemKind::users || kind == ItemKind::rules;
+}
+
+bool may_do_harm(std::string_view name) {
+  return name.starts_with("limits.") || name == "queue_full" || name == kBridgesItem;
 }
 
 bool is_unused(const LocalCopy& reviewed, const ConfigHistory& history) {

@@ -61,7 +61,7 @@ std::string_view name_of(LocalCopy::State state);
 
 // Returns the edits that a reload commits: those of the node's files and settings that were edited.
 // Fails if one is unreadable, or if one conflicts with the log and `force` is not set.
-// If there is no conflict, `force` applies the unused files.
+// If nothing else may need it, `force` applies the unused files.
 Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
                                        const ConfigHistory& history, bool force);
 // Returns the edits that give each renamed file its active content under the new name.
@@ -121,6 +121,8 @@ class LocalCopies {
 // Returns the last accepted content of the file or setting, or null if there is none.
 ItemContent active_content(const LocalCopy& reviewed, const ConfigHistory& history);
 bool is_users_or_rules(ItemKind kind);
+// Returns whether an edit of the item can cost stored messages or sessions.
+bool may_do_harm(std::string_view name);
 // Returns whether the node names an unedited file of users, rules or keys whose item is unset.
 bool is_unused(const LocalCopy& reviewed, const ConfigHistory& history);
 // Returns whether `config pull` would write the file without being told to discard edits.
