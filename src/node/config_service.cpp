@@ -125,7 +125,9 @@ void ConfigService::watch() {
     const bool is_current = stamp_of(parts_.entries) == configuration_.in_force.stamp;
     if (is_current) blocker_.clear();
     if (is_current && parts_.runner.leads()) return;
-    if (configuration_.rollback && parts_.runner.clock().now() >= rollback_at_ &&
+    // Edits go first, because they may restrict access.
+    if (configuration_.rollback && !configuration_.has_start_edits &&
+        parts_.runner.clock().now() >= rollback_at_ &&
         has_caught_up(parts_.node.pair(), configuration_.in_force.settings.config))
       send_rollback();
     if (configuration_.has_start_edits && parts_.runner.clock().now() >= start_edits_at_ &&

@@ -126,13 +126,11 @@ bool accounts_changed_since(const ConfigHistory& history, const Json& arguments)
 // Returns the edits of `config rollback`, or those in the payload of `config commit`.
 Result<ConfigEdits> edits_in_arguments(const ConfigCall& call, const LocalConfig& local,
                                        const ConfigHistory& history) {
-  const auto as_edits = [](const ItemContents& items) {
-    std::vector<ItemEdit> all;
-    for (const auto& [name, content] : items) all.push_back({name, content});
-    return all;
+  const auto restore = [&](const ConfigVersion* version) {
+    return edits_restoring(*version, history);
   };
   auto edits = call.command == "config rollback"
-                   ? contents_named(history, call.arguments).map(as_edits)
+                   ? version_named(history, call.arguments).and_then(restore)
                    : get_payload(call.arguments, "payload").and_then(decode_edits);
   if (!edits) return tl::unexpected(std::move(edits.error()));
   if (auto named = check_named(*edits, local, history); !named)

@@ -1,7 +1,9 @@
 // ConfigService: carries out a RollbackRequest.
 #include "admin/forwarding.hpp"
 #include "base/fmt.hpp"
+#include "base/text.hpp"
 #include "broker/clients/removed_users.hpp"
+#include "net/change_harm.hpp"
 #include "node/config_service.hpp"
 #include "node/node.hpp"
 #include "settings/managed_items.hpp"
@@ -38,6 +40,10 @@ ConfigService::FirstChanges ConfigService::with_rollback(FirstChanges first) {
     return propose_config({std::move(edits), request.author, parts_.runner.clock().now()},
                           in_force.local, ConfigHistory(entries, in_force.contents), in_force);
   });
+  if (proposal && !request.force) {  // Messages may have arrived since the request.
+    ChangeHarm harm(in_force.settings.config, proposal->built.settings.config, proposal->bridges);
+    if (!harm.count_all(parts_.state).empty()) proposal = failure(join(harm.sentences(), " "));
+  }
   if (!proposal) {
     end_rollback(proposal.error().text);
     return first;

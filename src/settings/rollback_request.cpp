@@ -1,5 +1,6 @@
 #include "settings/rollback_request.hpp"
 
+#include "base/checksum.hpp"
 #include "base/wire.hpp"
 
 #include <utility>
@@ -24,17 +25,33 @@ Result<RollbackRequest> decode_rollback(std::string_view bytes) {
   return request;
 }
 
+std::uint64_t rollback_stamp(const ConfigHistory& history) {
+  std::uint64_t stamp = 0;
+  if (const ConfigVersion* const newest = history.newest())
+    for (const auto& [name, item] : newest->items)
+      if (name != kAccountsItem) stamp = checksum(name + item.hash, stamp);
+  return stamp;
+}
+
+Result<std::vector<ItemEdit>> edits_restoring(const ConfigVersion& version,
+                                              const ConfigHistory& history) {
+  auto items = history.contents(version);
+  if (!items) return tl::unexpected(items.error());
+  for (const auto& [name, content] : item_settings(Config()))
+    if (history.item(name) != nullptr) items->emplace(name, content);
+  std::vector<ItemEdit> edits;
+  for (const auto& [name, content] : *items)
+    if (name != kAccountsItem) edits.push_back({name, content});
+  return edits;
+}
+
 Result<std::vector<ItemEdit>> rollback_edits(const RollbackRequest& request,
                                              const ConfigHistory& history) {
   const ConfigVersion* const version = history.find(request.version);
   if (version == nullptr) return failure("There is no version {}.", request.version);
-  const auto items = history.contents(*version);
-  if (!items) return tl::unexpected(items.error());
-  std::vector<ItemEdit> all;
-  for (const auto& [name, content] : *items)
-    if (name != kAccountsItem) all.push_back({name, content});
-  auto edits = history.effective(std::move(all));
-  if (edits && !edits->empty() && history.stamp() != request.stamp)
+  auto edits = edits_restoring(*version, history);
+  if (edits) edits = history.effective(std::move(*edits));
+  if (edits && !edits->empty() && rollback_stamp(history) != request.stamp)
     return failure("The configuration has changed since it was requested.");
   return edits;
 }

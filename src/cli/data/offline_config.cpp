@@ -58,8 +58,8 @@ Result<std::vector<Json>> request_rollback(const Request& request, const std::st
   const Json& arguments = request.arguments;
   if (arguments.value("if_version", history.number()) != history.number())
     return failure("Nothing was changed: the newest version here is {}.", history.number());
-  RollbackRequest rollback{arguments.value("version", std::uint64_t{0}), history.stamp(), false,
-                           text_of(arguments, "author")};
+  RollbackRequest rollback{arguments.value("version", std::uint64_t{0}), rollback_stamp(history),
+                           false, text_of(arguments, "author")};
   const auto edits = rollback_edits(rollback, history);
   if (!edits) return tl::unexpected(edits.error());
   const auto harm = harm_of_edits(*edits, history, state);

@@ -70,3 +70,15 @@ def test_the_rollback_outlasts_the_file_and_counts_its_harm(daemon, tmp_path):
     broker.restart()
     assert versions(broker) == [1, 2, 3, 4]
     assert "no bridges" in ctl.text("bridge", "settings")
+
+
+def test_a_change_of_accounts_does_not_cancel_a_rollback(pair):
+    nodes = pair(**SHIPPED)
+    ctl, standby = ctl_of(nodes.primary), nodes.standby
+    ctl.text("config", "set", "limits.max_inflight", "7")
+    nodes.await_equal()
+    standby.stop()
+    ctl_of(standby).text("config", "rollback", "1", data_dir(standby))
+    ctl.text("admin", "add", "vera", input=b"a long enough password\n")
+    standby.launch()
+    standby.await_text("version 1 is done")
