@@ -119,7 +119,14 @@ Result<ConfigProposal> Configuration::propose_at_lead(const ConfigHistory& histo
   const auto edits = own_edits(review(*in_force.local, history), history, false);
   auto proposal = edits.and_then(propose);
   if (proposal && history.newest() != nullptr) {
-    ChangeHarm harm(in_force.settings.config, proposal->built.settings.config, proposal->bridges);
+    Config before = in_force.settings.config;  // open() may have built it with the edits.
+    FileContents unused;
+    const auto applied =
+        history.contents(*history.newest()).and_then([&](const ItemContents& items) {
+          return apply_items(items, before, unused);
+        });
+    ChangeHarm harm(applied ? before : in_force.settings.config, proposal->built.settings.config,
+                    proposal->bridges);
     if (!harm.count_all(state).empty()) proposal = harmful_edits(harm.sentences());
   }
   refusal = {proposal ? "" : proposal.error().text, !edits || !edits->empty()};
