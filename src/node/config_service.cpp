@@ -214,6 +214,7 @@ Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
   const bool proposes = configuration_.has_start_edits || parts_.entries.version() == 0 ||
                         !configuration_.refusal.denials.empty();
   lead_edits_.clear();
+  lead_audits_.clear();
   if (!proposes && stamp_of(parts_.entries) == in_force.stamp) return {};
   const ConfigHistory history(parts_.entries, in_force.contents);
   const auto put_in_force = [&](BuiltConfig& built) {
@@ -228,7 +229,7 @@ Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
       put_in_force(proposal->built);
       for (const Lines* const lines : {&proposal->setting_lines, &proposal->file_lines})
         for (const std::string& line : *lines) parts_.log->info("start: {}", line);
-      std::invoke(parts_.node.audit_of(*proposal));
+      lead_audits_.push_back(parts_.node.audit_of(*proposal));
       lead_edits_ = std::move(proposal->edits);
       std::vector<ConfigPut> puts = std::move(proposal->change.blocks);
       puts.insert(puts.end(), proposal->change.commit.begin(), proposal->change.commit.end());
@@ -246,6 +247,7 @@ Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
 }
 
 void ConfigService::note_lead() {
+  for (const auto& audit : std::exchange(lead_audits_, {})) audit();
   end_rollback("");
   configuration_.has_start_edits = false;
   configuration_.refusal.denials.clear();

@@ -165,6 +165,7 @@ class ConfigService {
   std::vector<ItemEdit> lead_edits_;  // Between prepare_lead() and note_lead().
   Instant start_edits_at_;            // When to try the edits of the start; never while they run.
   int start_attempts_ = 0;
+  std::vector<std::function<void()>> lead_audits_;  // They wait for note_lead().
   Instant rollback_at_;  // When to send a pending rollback; never while it is being sent.
   std::string managed_problem_;
   std::string unused_problem_;                       // See unused_file_problem().

@@ -54,8 +54,7 @@ ConfigService::FirstChanges ConfigService::with_rollback(FirstChanges first) {
     first.puts.insert(first.puts.end(), part->begin(), part->end());
   if (!proposal->removed_users.empty())
     first.puts.push_back(begin_removal(entries, proposal->removed_users, false));
-  const auto audit = parts_.node.audit_of(*proposal);
-  audit();
+  lead_audits_.push_back(parts_.node.audit_of(*proposal));
   if (proposal->bridges) first.bridges = std::move(proposal->bridges);
   return first;
 }
