@@ -30,13 +30,15 @@ constexpr std::size_t kTokenSizeMin = 16;  // Bytes.
 // Keeps the console's polling and its checks of a draft from filling the audit trail. Any thread.
 class RoutineReads {
  public:
-  // Returns true if the call is such a read, and the same caller has already made it in this
-  // period.
+  // Returns true if the call is such a read or exceeds the caller's role, and the same caller has
+  // already made it in this period.
   bool is_repeat(const AdminCall& call) {
     const Command* const command = find_command(call.command);
-    if (!call.role || !call.error.empty() || command == nullptr || !is_routine(*command))
-      return false;
-    std::string key = fmt::format("{} {} {}", call.command, host_of(call.console), call.user);
+    if (!call.role || command == nullptr) return false;
+    const bool is_allowed = check_role(*command, call).has_value();
+    if (is_allowed && !(call.error.empty() && is_routine(*command))) return false;
+    std::string key = fmt::format("{} {} {} {}", call.command, name(*call.role),
+                                  host_of(call.console), call.user);
     const std::lock_guard lock(mutex_);
     if (call.at >= period_ends_at_ || seen_.size() >= kSeenMax) {
       seen_.clear();
