@@ -201,6 +201,19 @@ Result<std::vector<ItemEdit>> without_replaced_files(const AdminClient& client,
   return edits;
 }
 
+// Removes the default settings that the log lacks, because an earlier tandemq may not know them.
+Result<std::vector<ItemEdit>> without_unknown_defaults(const AdminClient& client,
+                                                       std::vector<ItemEdit> edits) {
+  const auto rows = client.ask_rows("config items");
+  if (!rows) return tl::unexpected(rows.error());
+  ItemContents unknown = item_settings(Config());
+  for (const Json& row : *rows) unknown.erase(text_of(row, "name"));
+  std::erase_if(edits, [&](const ItemEdit& edit) {
+    return unknown.contains(edit.name) && hash_of(unknown[edit.name]) == hash_of(edit.content);
+  });
+  return edits;
+}
+
 // Reads the files that `tls set` names: a certificate and a key in PEM, or one PKCS #12 file.
 Result<PemFiles> read_certificate_files(const Json& arguments) {
   const auto cert = read_operator_file(text_of(arguments, "cert"));
@@ -283,6 +296,7 @@ int run_config_rollback(const AdminClient& client, const Request& request) {
 int run_config_apply(const AdminClient& client, const Request& request) {
   auto edits = read_directory(text_of(request.arguments, "directory"));
   if (edits) edits = without_replaced_files(client, std::move(*edits));
+  if (edits) edits = without_unknown_defaults(client, std::move(*edits));
   if (!edits && edits.error().cause == Error::Cause::no_broker) return print_error(edits.error());
   return send_edits(client, request, edits);
 }
