@@ -77,11 +77,15 @@ Restrictions restrictions_of(std::vector<LocalCopy> reviewed, const ConfigHistor
     found.edits = std::move(edits);
     return true;
   };
+  const ItemContent anonymous = history.content("auth.anonymous");
+  const bool refuses_strangers =
+      anonymous && *anonymous == "false";  // Then first users only grant.
   bool are_rules_valid = true;
   for (const LocalCopy& copy : reviewed) {
     if (copy.state == LocalCopy::State::outdated) continue;
     const ItemContent active = active_content(copy, history);
     const ItemKind kind = kind_of_item(copy.name);
+    if (copy.name == kPasswordItem && !active && !are_rules_valid && refuses_strangers) continue;
     const bool may_grant =
         are_rules_valid && (kind == ItemKind::users || kind == ItemKind::shared_keys);
     // A conflict with an item that is unset overwrites nothing.
