@@ -3,6 +3,7 @@
 #include "admin/forwarding.hpp"
 #include "admin/handlers/ask.hpp"
 #include "base/fmt.hpp"
+#include "base/text.hpp"
 #include "config/reload.hpp"
 #include "node/login_review.hpp"
 #include "node/node.hpp"
