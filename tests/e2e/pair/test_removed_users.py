@@ -54,7 +54,8 @@ def published_wills(node):
 def expect_only_bob_removed(node, may_return=False):
     found = wait_until(lambda: node.problem(ORPHAN), "the problem", node.text)
     assert found.startswith("bob-waiting: Its user 'bob'") and "\n" not in found
-    assert bool(node.ask("sessions show", client="bob-empty")) == may_return
+    wait_until(lambda: bool(node.ask("sessions show", client="bob-empty")) == may_return,
+               "the fate of the empty session", node.text)
     assert not published_wills(node) & {"gone/bob", "gone/bob/late"}
 
 
@@ -79,7 +80,7 @@ def test_a_start_removes_only_the_user_that_has_left_the_file(daemon, tmp_path, 
         stack.enter_context(populate(node, "bob", by_password(node, "bob")))
         node.stop()
         users.write_text(users.read_text().replace(BOB, ""))
-        node.begin()
+        node.start()
     expect_only_bob_removed(node, may_return=other_login != "password")
     assert published_wills(node) == {"gone/anna"}
     assert node.ask("sessions show", client="anna-empty")
@@ -131,7 +132,7 @@ def test_a_kept_session_is_a_problem_until_its_client_returns(daemon, tmp_path):
                 users.write_text(text)
                 ctl_of(node).text("config", "reload")
         node.stop()
-        node.begin()
+        node.start()
         expect_only_bob_removed(node, may_return=True)
         as_user(node, "bob", client_id="bob-waiting", will=will_of("back"), **keep(wire.V5)).drop()
         await_away(node, "bob-waiting")
