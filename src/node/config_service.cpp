@@ -179,7 +179,7 @@ void ConfigService::send_restrictions() {
   };
   post<Edits>(job, [this](const Result<Edits>& denials) {
     if (!denials) parts_.log->error("no restriction was applied: {}", denials.error().text);
-    if (!denials && ++start_attempts_ < kStartAttemptsMax) {
+    if (!denials && !is_refusal(denials.error())) {
       start_edits_at_ = parts_.runner.clock().now() + kStartRetryAfter;
       return;
     }
