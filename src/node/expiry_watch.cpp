@@ -12,6 +12,7 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kExpiryReadInterval = 60s;
+constexpr Seconds kRenewalOverdue = Days(15);
 
 // Only connected clients show which lists are needed, because a client may send its own CA.
 void note_missing_lists(Problems& problems, const ClientTrust& trust, Instant wall_time,
@@ -24,6 +25,19 @@ void note_missing_lists(Problems& problems, const ClientTrust& trust, Instant wa
   for (const auto& [authority, start] : trust.list_starts())
     if (wall_time < start)
       problems.record({ProblemKind::tls_file_expired, authority, {}, kFinding, kRemedy, 0}, now);
+}
+
+void note_overdue_renewal(Problems& problems, const ListenerContext& files, Instant wall_time,
+                          Instant now) {
+  constexpr std::string_view kFinding = "The automatic renewal of this certificate is overdue";
+  constexpr std::string_view kRemedy =
+      "See 'journalctl -u tandemq-renew' on the primary, or run 'tandemqctl tls issue'";
+  const bool is_renewable = files.summary.issuer.starts_with("CN=tandemq CA ") &&
+                            std::chrono::round<Days>(files.validity) == kPairCertificateLifetime;
+  const Milliseconds left = Instant{} + Seconds(files.expires_at_s) - wall_time;
+  if (is_renewable && left < kPairRenewalLead - kRenewalOverdue)
+    problems.record({ProblemKind::tls_file_expiring, files.certificate, {}, kFinding, kRemedy, 0},
+                    now);
 }
 
 }  // namespace
@@ -68,6 +82,7 @@ void ExpiryWatch::note(Problems& problems, const Certificates& listeners, Instan
     if (!context) continue;
     record_due(context->files().expiries);
     note_missing_lists(problems, context->trust(), wall_time, now);
+    note_overdue_renewal(problems, context->files(), wall_time, now);
   }
   record_due(of_startup_);
   record_due(of_outgoing_);

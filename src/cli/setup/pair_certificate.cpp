@@ -6,6 +6,7 @@
 #include "base/text.hpp"
 #include "base/time.hpp"
 #include "config/tls/bio.hpp"
+#include "config/tls/expiry.hpp"
 #include "config/tls/tls_chain.hpp"
 #include "config/tls/tls_files.hpp"
 
@@ -30,9 +31,8 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kValidity = Days(20 * 365);  // A device may never get another certificate.
-// Apple's systems refuse more than 825 days, and fill() adds one at the start.
-constexpr Seconds kServerValidity = Days(823);
-constexpr Seconds kRenewalLead = Days(365);
+constexpr Seconds kServerValidity =
+    kPairCertificateLifetime - Days(1);     // fill() starts a day early.
 constexpr unsigned kServerRsaBits = 2'048;  // The most that small devices support.
 constexpr int kSerialBits = 127;
 constexpr std::size_t kCommonNameSizeMax = 64;
@@ -221,7 +221,7 @@ bool needs_renewal(const std::string& ca_certificate, const std::string& certifi
   if (issuer == nullptr || server == nullptr) return false;
   const std::int64_t end_s = expiry_s(server.get());
   return X509_cmp_current_time(X509_get0_notBefore(server.get())) > 0 ||
-         (Seconds(end_s - std::time(nullptr)) < kRenewalLead && end_s < expiry_s(issuer.get()));
+         (Seconds(end_s - std::time(nullptr)) < kPairRenewalLead && end_s < expiry_s(issuer.get()));
 }
 
 Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,

@@ -16,6 +16,10 @@ namespace tandemq {
 
 struct Config;
 
+// The server certificates from a pair's own CA. Apple's systems refuse more than 825 days.
+inline constexpr Seconds kPairCertificateLifetime = Days(824);
+inline constexpr Seconds kPairRenewalLead = Days(365);  // tandemq-renew.timer acts this early.
+
 // One certificate, revocation list or OCSP response.
 struct Expiry {
   enum class Kind : std::uint8_t {

@@ -106,3 +106,11 @@ def test_a_device_is_listed_until_its_certificate_is_renewed(daemon, tmp_path):
     assert "expires at" in problems(broker, "device_certificate")["press"]
     with listener.connected(new, client_id="press"):
         await_problems(broker, "device_certificate", 0)
+
+
+def test_an_overdue_renewal_is_a_problem(daemon, tmp_path):
+    own = Authority(tmp_path / "tandemq CA 1").issue("own", dates=days(-480, 344))
+    cert, key = (path.rename(tmp_path / path.name) for path in (own.cert, own.key))
+    broker = daemon(f"--listener=mqtts://127.0.0.1:{free_port()}?cert={cert}&key={key}")
+    [text] = await_problems(broker, "tls_file_expiring", 1).values()
+    assert "tls issue" in text
