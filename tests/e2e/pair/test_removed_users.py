@@ -98,7 +98,7 @@ def test_a_rollback_of_a_stopped_node_removes_a_user(daemon, tmp_path):
 
 def test_a_reload_removes_a_user_from_a_file_that_is_not_replicated(daemon, tmp_path):
     users, port = written(tmp_path / "users", BOB), free_port()
-    node = daemon(f"--listener=mqtt://127.0.0.1:{port}?passwords={users}",
+    node = daemon(f"--listener=mqtt://127.0.0.1:{port}?auth.password_file={users}",
                   "--auth.anonymous=true")
 
     def connect(**options):
