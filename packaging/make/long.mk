@@ -68,7 +68,7 @@ long-plant-failures:
 long-plant-random:
 	$(STEP) $(PYTEST) -n0 -s --full tests/e2e/packages/test_plant_random.py $(ARGS)
 long-access:
-	$(STEP) $(PYTEST) -n2 --full tests/e2e/packages/test_access_model.py $(ARGS)
+	$(STEP) $(PYTEST) -n4 --full tests/e2e/packages/test_access_model.py $(ARGS)
 long-containers:
 	$(STEP) $(MAKE) $(UNIT_TESTS)
 	$(call long_tests,docker kubernetes_witness)

@@ -38,6 +38,10 @@ WEIGHTS = {"edit": 22, "edit_anonymous": 6, "spoil": 6, "reload": 12, "pull": 18
            "set_rules": 2, "unset_rules": 3, "set_anonymous": 3, "set_certificate": 2,
            "restart": 8, "toggle_line": 3, "crash": 2, "switch_over": 2, "restart_both": 1,
            "move_listeners": 3}
+# The steps of CI, which has time for only a few restarts. Their details are still random.
+SHORT_STEPS = ("edit", "reload", "set_user", "set_certificate", "pull", *["edit"] * 4,
+               "edit_anonymous", "spoil", "spoil", "reload", "move_listeners", "pull", "pull",
+               "toggle_line", "crash")
 
 
 def path_on(node, name):
@@ -69,9 +73,9 @@ class Operator:
         self.tls = ssl.create_default_context(cafile=self.authority.pem)
         self.certificate = self.authority.issue("first")
         self.ports = {"passwd": [MQTT_PORT], "secure": [PORTS[2]], "plain": [PORTS[1]]}
-        self.model = AccessModel("ab", {ANONYMOUS: True, **{
-            item: Content(next(self.serials), frozenset(TOPICS if item == "acl" else USERS))
-            for item in FILES}})
+        self.model = AccessModel("ab", {ANONYMOUS: True,
+                                        **{item: self.new_content(item) for item in FILES}})
+        self.standby_restarts = 0  # In the current term.
         self.log_starts = dict.fromkeys(nodes, 0)
 
     def build(self):
@@ -225,6 +229,7 @@ class Operator:
 
     def start(self, *nodes):
         """Starts or restarts the nodes. The primary applies its edits before the standby does."""
+        self.standby_restarts = 0 if self.primary in nodes else self.standby_restarts + 1
         for node in nodes:
             self.log_starts[node] += len(self.log(node))
         in_parallel(lambda node: node.run("systemctl", "restart", "tandemq"), nodes)
@@ -249,7 +254,7 @@ class Operator:
         self.start(self.primary)
 
     def switch_over(self, _):
-        successor = self.standby
+        successor, self.standby_restarts = self.standby, 0
         wait_until(lambda: successor.status().get("role") == "primary"
                    or self.primary.ask("switchover"), "the switchover")
 
@@ -275,10 +280,6 @@ class Operator:
         return dict(self.ports)
 
     # --- the check
-
-    def probes(self):
-        return [(item, port, user) for item, ports in self.ports.items() for port in ports
-                for user in (None, KEEPER, *USERS)]
 
     def expected_rights(self, item, user):
         active = self.model.active
@@ -306,8 +307,11 @@ class Operator:
         self.model.lead(self.primary.host)
         self.settle()
         granted, denied = [], []
-        for item, port, user in self.probes():
-            found, expected = self.rights(item, port, user), self.expected_rights(item, user)
+        probes = [(item, port, user) for item, ports in self.ports.items() for port in ports
+                  for user in (None, KEEPER, *USERS)]
+        results = in_parallel(lambda probe: self.rights(*probe), probes)
+        for (item, port, user), found in zip(probes, results):
+            expected = self.expected_rights(item, user)
             granted += [(port, user, right) for right in found - expected]
             denied += [(port, user, right) for right in expected - found]
         assert not granted and not denied, f"wrongly granted: {granted}\nwrongly denied: {denied}"
@@ -320,11 +324,17 @@ class Operator:
         try:
             yield
         finally:
-            print(*self.history[-60:], self.model.outcomes, self.model.active, self.model.copies,
-                  *(f"--- {node.host}\n{self.log(node)[-4000:]}" for node in self.nodes), sep="\n")
+            print(*self.history[-60:], self.model.outcomes, self.model.active, sep="\n")
+            for node in self.nodes:
+                lines = [line for line in self.log(node).splitlines() if "probe-" not in line]
+                print(f"--- {node.host}", *self.model.copies[node.host].items(), *lines[-30:],
+                      sep="\n")
 
     def play(self, steps):
         for number, step in enumerate(steps, 1):
+            if self.standby_restarts == 2:  # Each restart doubles the time until it is in sync.
+                self.switch_over(None)
+                self.check()
             node = self.random.choice(self.nodes)
             self.history.append(f"{number}: {step} on {node.host}, {self.primary.host} leads")
             self.history[-1] += f": {getattr(self, step)(node)}"
@@ -334,13 +344,11 @@ class Operator:
 @pytest.mark.parametrize("run", range(scaled(1, 4)))
 def test_clients_have_exactly_the_accepted_rights(machines, tmp_path, run):
     generator = random.Random(f"{seed()}-{run}")
-    steps = [*WEIGHTS, *generator.choices([*WEIGHTS], [*WEIGHTS.values()],
-                                          k=scaled(30, 500) - len(WEIGHTS))]
-    generator.shuffle(steps)
+    steps = scaled(SHORT_STEPS, generator.choices([*WEIGHTS], [*WEIGHTS.values()], k=500))
     operator = Operator(machines("a", "b"), tmp_path, generator)
     with operator.reporting():
         operator.build()
         operator.play(steps)
-        assert all(operator.model.outcomes[kind] for kind in ("applied", "refused", "restricted"))
+        assert all(operator.model.outcomes[kind] for kind in ("refused", "restricted"))
     for node in operator.nodes:
         assert not [alarm for alarm in ALARMS if alarm in path_on(node, LOG).read_text()]

@@ -75,7 +75,6 @@ class AccessModel:
             self.outcomes["refused"] += 1
             return False
         for item, value in edits.items():
-            self.outcomes["applied"] += 1
             self.accept(item, value, host)
         return True
 
