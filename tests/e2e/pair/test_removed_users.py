@@ -115,7 +115,7 @@ def test_a_reload_removes_a_user_from_a_file_that_is_not_replicated(daemon, tmp_
 def test_a_revoked_device_loses_its_will_and_its_session_is_reported(daemon, tmp_path):
     listener = Door(tmp_path)
     authority, device = listener.authority, listener.authority.issue("bob")
-    node = daemon(listener.asks_clients(crl=authority.crl()).option())
+    node = daemon(listener.asks_clients(crl=authority.crl()).option(), "--auth.anonymous=true")
     with populate(node, "bob", lambda **options: listener.connected(device, **options)):
         authority.revoke(device)
         authority.crl()
@@ -146,6 +146,7 @@ def test_the_next_primary_completes_an_interrupted_removal(pair, proxy):
     import_sessions(a, 30_000, qos=1)  # Their ends take 100 KB of the log, in many records.
     populate(a, USER, a.connected).drop()
     nodes.await_equal()
+    proxy.to["b"].bytes_per_s = 200_000  # Small chunks, so that the stall is exact.
     proxy.to["b"].stall(after_bytes=70_000)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         pool.submit(a.ctl, "passwd", "delete", USER, "--force")
