@@ -24,6 +24,10 @@ def await_same(path, one, other):
 def remove_a_user_while_stopped(a, b):
     """Its will and its empty session go, and its session with a message becomes a problem."""
     a.run("tandemqctl", "passwd", "set", "dora", input=PASSWORD)
+    a.write(ACL, STRICT_RULES + "user dora\ntopic readwrite #\n")
+    a.run("systemctl", "reload", "tandemq")
+    for path in (ACL, USERS):
+        await_same(path, a, b)
     login = {"user": "dora", "password": PASSWORD, **keep(wire.V5, 3600)}
     with a.network.inside("client"):
         wait_until(lambda: serves(VIP), "the virtual IP", a.text)
