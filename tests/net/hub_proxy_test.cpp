@@ -134,11 +134,11 @@ TEST_CASE("the certificate that a proxy has seen names the user only where that 
   Loopback plain;
   const auto first = come(plain);
   first->send(header);
-  CHECK_FALSE(origin_of_next(plain).certificate_user);
+  CHECK_FALSE(origin_of_next(plain).certificate_user());
   Loopback asking;
   const auto second = come(asking, ProxyUse::address_and_user);
   second->send(header);
-  CHECK(*origin_of_next(asking).certificate_user == "sensor");
+  CHECK(*origin_of_next(asking).certificate_user() == "sensor");
 }
 
 }  // namespace tandemq
