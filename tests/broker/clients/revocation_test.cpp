@@ -108,6 +108,7 @@ TEST_CASE("a removal that a crash interrupts after any slice publishes no will, 
       for (int i = 0; i < slices; ++i) broker.tick(lab.now, lab.primary().effects());
       lab.context().ongoing.deferred.clear();
       lab.context().ongoing.slice_is_over = nullptr;
+      lab.settle();
       lab.advance(100ms);
       const std::uint64_t dropped = lab.drops(DropReason::not_authorized);
       lab.restart();
