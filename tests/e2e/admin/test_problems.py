@@ -419,8 +419,11 @@ def test_a_remedy_can_be_pasted_into_a_shell_whatever_the_client_id(plant, tmp_p
         fill_queue(plant, client_id)
         text = next(row["text"] for row in plant.ctl.rows("problems") if row["subject"] == client_id)
         words = text.split(": tandemqctl ", 1)[1]
-        subprocess.run(["sh", "-c", f"{CTL} --socket={plant.ctl.socket} {words}"], cwd=tmp_path,
-                       check=True)
+        keyboard, terminal = os.openpty()
+        with open(keyboard, "wb", buffering=0) as keys, open(terminal, "wb") as screen:
+            keys.write(b"y\n")  # The remedy deletes messages, so it asks first.
+            subprocess.run(["sh", "-c", f"{CTL} --socket={plant.ctl.socket} {words}"], cwd=tmp_path,
+                           stdin=screen, stderr=screen, check=True)
         assert not plant.ctl.rows("queue", "list") and not (tmp_path / "hacked").exists()
 
 
