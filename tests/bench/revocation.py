@@ -50,6 +50,7 @@ class Fleet:
         for first in range(0, self.size, BATCH):
             for number in range(first, min(first + BATCH, self.size)):
                 client = socket.create_connection(address, 30, (f"127.0.0.{2 + number % BATCH}", 0))
+                client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 client = tls.wrap_socket(client, server_hostname="localhost") if tls else client
                 client.sendall(wire.connect(f"c{number}", props={"session_expiry": 3600},
                                             will=wire.Will(f"gone/{number}"), **login))
