@@ -292,9 +292,16 @@ void Broker::reload(const Config& config, std::shared_ptr<const Access> access, 
   context_.logins.throttle = {};           // Logins that were wrong may be correct now.
   recount_clients(context_);
   Step step(context_, now, effects);
+  const BrokerPolicy& policy = context_.policy;
+  // This loop is one step, and reading a connection's origin costs a cache miss.
+  const bool depends_on_listener =
+      std::ranges::any_of(policy.config.listeners,
+                          [](const ListenerConfig& listener) { return listener.ack.has_value(); });
   context_.clients.connections.for_each([&](Connection& one) {
     if (one.phase != ConnectionPhase::ready) return;
-    one.ack = context_.policy.ack.of_client(one.origin->listener.text(), one.user_name).level;
+    std::string_view listener;
+    if (depends_on_listener) listener = one.origin->listener.text();
+    one.ack = policy.ack.of_client(listener, one.user_name).level;
     check_bridge_claim(step, one);
   });
   seek_all_work(context_);

@@ -72,8 +72,8 @@ void Admission::close(std::string_view address, AdmissionResult was, Instant now
 
 AdmissionResult Admission::count(std::string_view address, AdmissionResult was) {
   if (was == AdmissionResult::closed_at_once) return was;
-  const auto key = client_network(address);
-  if (!counts_addresses_ || !key) return AdmissionResult::uncounted;
+  const auto key = counts_addresses_ ? client_network(address) : std::nullopt;
+  if (!key) return AdmissionResult::uncounted;
   if (was == AdmissionResult::uncounted) was = AdmissionResult::admitted;
   Address& entry = addresses_.try_emplace(*key, rate_).first->second;
   ++(was == AdmissionResult::admitted ? entry.connections : entry.refused);
