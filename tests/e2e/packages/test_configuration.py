@@ -66,6 +66,9 @@ def test_the_tutorial_makes_a_pair_whose_files_follow_the_log(machines):
     a.write(ACL, STRICT_RULES)
     a.run("systemctl", "reload", "tandemq")
     await_same(ACL, a, b)
+    # An edit is a conflict until the node has seen the file that its pull wrote.
+    wait_until(lambda: b.call("systemctl", "is-active", "tandemq-pull").stdout.strip() == "inactive",
+               "the pull to end", b.text)
     b.write(ACL, STRICT_RULES + "user carl\ntopic read hall/#\n")
     b.run("systemctl", "reload", "tandemq")
     await_same(ACL, b, a)
