@@ -93,8 +93,8 @@ Result<ItemContent> newest_content(const ConfigEntries& entries, std::string_vie
 using ContentsByHash = std::map<std::string, ItemContent>;
 
 struct HashedBlock {
-  std::string hash;     // Of this block alone.
-  Sha256Prefix prefix;  // Of the content up to the end of this block.
+  std::string hash;     // The SHA-256 of this block alone.
+  Sha256Prefix prefix;  // The state of SHA-256 after the content up to the end of this block.
 };
 // The blocks of the content that was last hashed for each item, by name. Hashing resumes at the
 // first block that differs, so an outdated entry costs only time.
