@@ -5,6 +5,7 @@
 #include "base/format.hpp"
 #include "config/config.hpp"
 #include "config/tls/bio.hpp"
+#include "config/tls/tls_files.hpp"
 
 #include <algorithm>
 #include <array>
@@ -80,9 +81,7 @@ class FileExpiries {
 
  private:
   void add(const X509_NAME* name, const ASN1_STRING* key, Lifetime lifetime) {
-    std::array<char, 512> subject{};
-    X509_NAME_oneline(name, subject.data(), static_cast<int>(subject.size()));
-    std::string identity = subject.data();
+    std::string identity = one_line_name(name);
     const Expiry item{kind_, fmt::format("{} ({})", setting_, identity), lifetime};
     if (key != nullptr)
       identity.append(reinterpret_cast<const char*>(ASN1_STRING_get0_data(key)),

@@ -8,7 +8,6 @@
 #include "config/tls/tls_files.hpp"
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <set>
 #include <string_view>
@@ -152,13 +151,10 @@ void note_untrusted_issuers(const TlsFile& ca, ListenerContext& result) {
     if (own_chains.contains(authority) || X509_self_signed(authority, 0) == 1 ||
         issuer_of(authority) != nullptr)
       continue;
-    std::array<char, 512> subject{};
-    X509_NAME_oneline(X509_get_subject_name(authority), subject.data(),
-                      static_cast<int>(subject.size()));
     result.notes.push_back(
         fmt::format("{}: {} is not trusted by itself, because the file also has a root CA; add the "
                     "CAs above it, or its devices may be refused",
-                    ca.name, subject.data()));
+                    ca.name, one_line_name(X509_get_subject_name(authority))));
   }
 }
 

@@ -166,6 +166,12 @@ SSL_SESSION* make_psk_session(SSL* connection, std::string_view key) {
   return nullptr;
 }
 
+std::string one_line_name(const X509_NAME* name) {
+  std::array<char, 512> text{};
+  X509_NAME_oneline(name, text.data(), static_cast<int>(text.size()));
+  return text.data();
+}
+
 std::string certificate_date_error(const X509* certificate) {
   const ASN1_TIME* end = X509_get0_notAfter(certificate);
   const ASN1_TIME* begin = X509_get0_notBefore(certificate);

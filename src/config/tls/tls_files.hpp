@@ -50,6 +50,8 @@ Result<void> use_crl_file(SSL_CTX* context, const TlsFile& crl);
 // Returns a TLS 1.3 session for an external pre-shared key with SHA-256, or null on failure.
 ssl_session_st* make_psk_session(SSL* connection, std::string_view key);
 
+// Returns a subject or an issuer in printable ASCII, such as "/O=Plant/CN=press".
+std::string one_line_name(const X509_NAME* name);
 // Returns why the certificate is not valid now, such as "has expired (Jan 1 00:00:00 2026 GMT)", or
 // an empty text if it is.
 std::string certificate_date_error(const X509* certificate);

@@ -3,6 +3,7 @@
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
 #include "config/tls/bio.hpp"
+#include "config/tls/tls_files.hpp"
 #include "net/websocket/websocket_output.hpp"
 
 #include <algorithm>
@@ -172,11 +173,10 @@ struct TlsStream::Pipe {
         static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
     X509* const certificate = X509_STORE_CTX_get_current_cert(store);
     if (ok == 1 || certificate == nullptr) return ok;
-    std::array<char, 128> subject{};
-    X509_NAME_oneline(X509_get_subject_name(certificate), subject.data(),
-                      static_cast<int>(subject.size()));
+    constexpr std::size_t kSubjectSizeMax = 127;  // A stranger has chosen the text.
     auto& stream = *static_cast<TlsStream*>(SSL_get_app_data(ssl));
-    stream.refused_subject_ = subject.data();
+    stream.refused_subject_ =
+        one_line_name(X509_get_subject_name(certificate)).substr(0, kSubjectSizeMax);
     if (is_fault_of_listener(store)) stream.failed_because_ = HandshakeFailed::Kind::unverifiable;
     return ok;
   }
