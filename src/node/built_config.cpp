@@ -7,6 +7,7 @@
 #include "config/check.hpp"
 #include "config/shared_settings.hpp"
 #include "config/text_files.hpp"
+#include "config/tls/tls_chain.hpp"
 #include "net/access_loader.hpp"
 #include "settings/item_diff.hpp"
 #include "settings/managed_items.hpp"
@@ -43,13 +44,30 @@ Result<std::vector<BridgeSettings>> load_bridges(std::string_view text, const Co
   return bridges;
 }
 
+// Adds the effects of a change to the listener's file with this parameter name, which diff_of()
+// does not report. `label` names the file for the operator.
+void add_tls_effects(std::string_view parameter, std::string_view label, const ItemContent& before,
+                     const ItemContent& after, ConfigProposal& proposal) {
+  if (!before || !after) return;
+  // Like a password file, a file of pre-shared keys has a name and a colon on each line.
+  if (parameter == "psk")
+    proposal.removed_users.merge(diff_of(kPasswordItem, before, after).removed_users);
+  if (parameter != "ca" || *before == *after) return;
+  if (const std::string effect = trust_side_effect(*after, *before); !effect.empty())
+    proposal.trust_harm.push_back(fmt::format("{}: {}", label, effect));
+}
+
 // Fills in the lines and the affected users, and returns the summary for the history.
 std::string describe_edits(const ConfigHistory& history, ConfigProposal& proposal) {
   if (history.newest() == nullptr) return "the first version";
   std::string summary;
   std::size_t count = 0;
   for (const ItemEdit& edit : proposal.edits) {
-    ItemDiff diff = diff_of(edit.name, history.content(edit.name), edit.content);
+    const ItemContent before = history.content(edit.name);
+    ItemDiff diff = diff_of(edit.name, before, edit.content);
+    if (!is_setting(kind_of_item(edit.name)))
+      add_tls_effects(edit.name.substr(edit.name.find('.') + 1), edit.name, before, edit.content,
+                      proposal);
     if (++count <= kSummaryLinesMax) append_item(summary, diff.summary, "; ");
     auto& lines =
         is_setting(kind_of_item(edit.name)) ? proposal.setting_lines : proposal.file_lines;
@@ -62,16 +80,24 @@ std::string describe_edits(const ConfigHistory& history, ConfigProposal& proposa
   return summary;
 }
 
-// Adds the users that were removed from the password files that only this node has.
-void add_local_removals(const LocalConfig& before, const LocalConfig& after,
-                        ConfigProposal& proposal) {
+// Adds the effects of changes to the listeners' files that only this node has.
+void add_local_effects(const LocalConfig& before, const LocalConfig& after,
+                       ConfigProposal& proposal) {
+  const auto local_file = [&after](const LocalConfig& version, const std::string& path) {
+    const bool is_local =
+        !path.empty() && std::ranges::count(after.copies, path, &LocalCopy::path) == 0;
+    return is_local ? version.files.share(path).value_or(nullptr) : nullptr;
+  };
   for (const ListenerConfig& listener : after.config.listeners) {
-    const std::string path = listener.auth.password_file.value_or("");
-    if (path.empty() || std::ranges::count(after.copies, path, &LocalCopy::path) > 0) continue;
-    const auto old_users = before.files.share(path);
-    const auto new_users = after.files.share(path);
+    for (const char* const parameter : {"ca", "psk"}) {
+      const std::string path = listener_file(listener, parameter);
+      add_tls_effects(parameter, path, local_file(before, path), local_file(after, path), proposal);
+    }
+    const std::string users_path = listener.auth.password_file.value_or("");
+    const ItemContent old_users = local_file(before, users_path);
+    const ItemContent new_users = local_file(after, users_path);
     if (old_users && new_users)
-      proposal.removed_users.merge(diff_of(kPasswordItem, *old_users, *new_users).removed_users);
+      proposal.removed_users.merge(diff_of(kPasswordItem, old_users, new_users).removed_users);
   }
 }
 
@@ -185,7 +211,7 @@ Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRe
   std::erase_if(findings,
                 [](const Finding& one) { return one.severity != Finding::Severity::error; });
   if (!findings.empty()) return failure(report_of(findings));
-  if (last.local && last.local != local) add_local_removals(*last.local, *local, proposal);
+  if (last.local && last.local != local) add_local_effects(*last.local, *local, proposal);
   proposal.built = std::move(*built);
   return proposal;
 }

@@ -66,6 +66,7 @@ struct ConfigProposal {
   std::string author;
   std::vector<std::string> setting_lines;  // The changes, for the operator.
   std::vector<std::string> file_lines;
+  std::vector<std::string> trust_harm;  // A sentence for each trust_side_effect().
   std::set<std::string, std::less<>> removed_users;
   std::set<std::string, std::less<>> changed_users;    // The users with a new password hash.
   bool discards_queues = false;                        // See begin_removal().

@@ -27,7 +27,7 @@ Result<ConfigService::Lines> ConfigService::count_harm(const View& view,
   const auto harm =
       std::make_shared<ChangeHarm>(view.in_force.settings.config, proposal.built.settings.config,
                                    proposal.bridges, users_losing_queues(proposal));
-  if (proposal.edits.empty() || harm->is_done()) return Lines();
+  if (proposal.edits.empty() || harm->is_done()) return proposal.trust_harm;
   if (!view.leads && !view.has_caught_up)
     return Lines{"This node is not in sync, so it cannot count the messages that would be lost."};
   const auto count_page = [this, harm] {
@@ -37,7 +37,9 @@ Result<ConfigService::Lines> ConfigService::count_harm(const View& view,
   while (!harm->is_done())
     if (auto counted = ask_core(parts_.io, count_page); !counted)
       return tl::unexpected(std::move(counted.error()));
-  return harm->sentences();
+  Lines sentences = harm->sentences();
+  sentences.insert(sentences.end(), proposal.trust_harm.begin(), proposal.trust_harm.end());
+  return sentences;
 }
 
 Result<ConfigProposal> ConfigService::check_file_edits(const View& view, ConfigProposal proposal,

@@ -99,7 +99,8 @@ Result<std::vector<ItemEdit>> Configuration::own_edits(const std::vector<LocalCo
 
 Restrictions Configuration::restrictions(const BuiltConfig& last, const ConfigHistory& history) {
   return restrictions_of(review(*last.local, history), history, [&](const auto& edits) {
-    return propose_config({edits, {}, {}}, last.local, history, last).has_value();
+    const auto proposal = propose_config({edits, {}, {}}, last.local, history, last);
+    return proposal && proposal->trust_harm.empty();
   });
 }
 
@@ -118,6 +119,7 @@ Result<ConfigProposal> Configuration::propose_at_lead(const ConfigHistory& histo
   }
   const auto edits = own_edits(review(*in_force.local, history), history, false);
   auto proposal = edits.and_then(propose);
+  if (proposal && !proposal->trust_harm.empty()) proposal = harmful_edits(proposal->trust_harm);
   if (proposal && history.newest() != nullptr) {
     Config before = in_force.settings.config;  // open() may have built it with the edits.
     FileContents unused;

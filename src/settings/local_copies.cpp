@@ -146,7 +146,8 @@ bool is_users_or_rules(ItemKind kind) {
 }
 
 bool may_do_harm(std::string_view name) {
-  return name.starts_with("limits.") || name == "queue_full" || name == kBridgesItem;
+  return name.starts_with("limits.") || name == "queue_full" || name == kBridgesItem ||
+         name.ends_with(".ca");
 }
 
 bool is_unused(const LocalCopy& reviewed, const ConfigHistory& history) {

@@ -121,7 +121,7 @@ class LocalCopies {
 // Returns the last accepted content of the file or setting, or null if there is none.
 ItemContent active_content(const LocalCopy& reviewed, const ConfigHistory& history);
 bool is_users_or_rules(ItemKind kind);
-// Returns whether an edit of the item can cost stored messages or sessions.
+// Returns whether an edit of the item can cost stored messages or sessions, or lock devices out.
 bool may_do_harm(std::string_view name);
 // Returns whether the node names an unedited file of users, rules or keys whose item is unset.
 bool is_unused(const LocalCopy& reviewed, const ConfigHistory& history);

@@ -94,8 +94,9 @@ constexpr ConfigOption kNodeOptions[] = {
      "share devices. The session of an anonymous client is always open to everyone."},
     {"auth.keep_connections", [](Config& c) -> ConfigField { return &c.auth.keep_connections; },
      any(), kLive,
-     "Whether clients stay connected when their password is replaced, their token's key is "
-     "removed, their certificate or pre-shared key is revoked, or anonymous access ends. "
+     "Whether clients stay connected when their password or pre-shared key is replaced, their "
+     "token's key is "
+     "removed, their certificate is revoked, or anonymous access ends. "
      "Set it during a planned rotation; setting it back to false "
      "disconnects them. Deleting a user still disconnects its clients, but keeps their sessions."},
     {"auth.trust", [](Config& c) -> ConfigField { return &c.trust_rules; }, any(), kLive,

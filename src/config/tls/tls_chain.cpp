@@ -28,6 +28,7 @@ using ChainCertificate = CPtr<X509, X509_free>;
 
 constexpr std::size_t kChainMax = 10;        // Ends the search in a circular chain.
 constexpr std::size_t kNeighboursMax = 100;  // The most files that are searched for an issuer.
+constexpr std::size_t kNamedAuthoritiesMax = 3;
 constexpr std::uintmax_t kNeighbourBytesMax = 1'048'576;
 
 std::vector<ChainCertificate> certificates_in(std::string_view pem) {
@@ -81,15 +82,20 @@ std::string fingerprint_text(const X509* certificate) {
   return to_upper(text);
 }
 
-// Follows the issuers of the first certificate and returns the last one; null for an empty chain.
-X509* end_of_chain(const std::vector<ChainCertificate>& chain) {
-  X509* end = chain.empty() ? nullptr : chain.front().get();
-  for (std::size_t i = 0; i < kChainMax && end != nullptr && !has_signed(end, end); ++i) {
+// Follows the issuers of `start` through `chain`, and returns the last one.
+X509* end_of_chain(const std::vector<ChainCertificate>& chain, X509* start) {
+  X509* end = start;
+  for (std::size_t i = 0; i < kChainMax && !has_signed(end, end); ++i) {
     X509* const next = find_issuer(chain, end);
     if (next == nullptr) break;
     end = next;
   }
   return end;
+}
+
+// Starts at the first certificate. Returns null for an empty chain.
+X509* end_of_chain(const std::vector<ChainCertificate>& chain) {
+  return chain.empty() ? nullptr : end_of_chain(chain, chain.front().get());
 }
 
 // Returns whether the certificate's issuer is in the system's trust store.
@@ -254,6 +260,32 @@ void trust_as_before(X509_STORE* store, std::string_view pem, std::string_view o
       if (has_same_issuer(certificate.get(), end)) X509_STORE_add_cert(store, certificate.get());
   }
   ERR_clear_error();
+}
+
+std::string trust_side_effect(std::string_view pem, std::string_view old_pem) {
+  const std::vector<ChainCertificate> all = certificates_in(pem);
+  const std::vector<ChainCertificate> old = certificates_in(old_pem);
+  const auto is_root = [](const ChainCertificate& one) {
+    return X509_self_signed(one.get(), 0) == 1;
+  };
+  const bool has_root = std::ranges::any_of(all, is_root);
+  if (has_root == std::ranges::any_of(old, is_root)) return {};
+  std::vector<std::string> names;
+  for (const ChainCertificate& authority : has_root ? all : old) {
+    X509* const end = end_of_chain(has_root ? all : old, authority.get());
+    const auto is_same = [&](const ChainCertificate& other) {
+      return X509_cmp(other.get(), authority.get()) == 0;
+    };
+    if (X509_self_signed(end, 0) != 1 && std::ranges::any_of(has_root ? old : all, is_same))
+      names.push_back(text_of_name(X509_get_subject_name(authority.get())));
+  }
+  if (names.empty()) return {};
+  const std::string list = join(names, "; ", kNamedAuthoritiesMax);
+  return has_root ? "The file gets its first root CA, so it would refuse the devices of each CA "
+                    "whose own root it lacks: " +
+                        list + "."
+                  : "The file loses its last root CA, so it would begin to admit every client of " +
+                        list + ".";
 }
 
 CertificateSummary summarize_certificate(std::string_view pem) {

@@ -36,6 +36,10 @@ std::vector<std::string> lost_names(std::string_view pem, std::string_view old_p
 // chain lacks its root, a certificate in `pem` that names the same issuer stands in for the root.
 void trust_as_before(X509_STORE* store, std::string_view pem, std::string_view old_pem);
 
+// Returns a sentence if a CA file's change from `old_pem` to `pem` gives or takes the trust in an
+// issuing CA that both texts have, and otherwise "". See use_ca_file() for the rule.
+std::string trust_side_effect(std::string_view pem, std::string_view old_pem);
+
 // The public facts about a server's certificate.
 struct CertificateSummary {
   std::string subject;  // As in RFC 2253: "CN=mqtt.example.com,O=Example".

@@ -1,6 +1,7 @@
 """Which edit of a TLS file disconnects which client. long/test_revocation_table.py has a pair."""
 
 import contextlib
+import itertools
 
 import pytest
 
@@ -9,6 +10,7 @@ from support.client import Client
 from support.ctl import ctl_of
 from support.ports import free_port
 from support.revocations import REVOKED, TlsLogins, accepted_logins, logged_in
+from support.wait import wait_until
 
 
 @pytest.fixture(scope="module")
@@ -59,10 +61,47 @@ def test_a_rotation_keeps_connections_but_no_login_in_progress(ctl, tls, tmp_pat
         connected.expect(wire.DISCONNECT, reason=REVOKED)
 
 
-def test_an_issuing_ca_that_another_root_disables_is_a_warning(ctl, tls, tmp_path):
+def authorities_of(tls):
+    """Returns the texts of a root, of a CA below it, and of another root."""
     end = "-----END CERTIFICATE-----\n"
-    root, issuing, other = (text + end for text in tls.files["ca"].split(end)[:3])
+    return [text + end for text in tls.files["ca"].split(end)[:3]]
+
+
+def test_an_issuing_ca_that_another_root_disables_is_a_warning(ctl, tls, tmp_path):
+    root, issuing, other = authorities_of(tls)
     for text, warns in ((issuing, False), (issuing + other, True), (issuing + other + root, False)):
         (tmp_path / "ca").write_text(text)
-        ctl.text("tls", "reload")
+        ctl.text("config", "reload", "--force")
         assert ("/CN=stored is not trusted" in str(ctl.rows("tls", "list"))) == warns
+
+
+@pytest.mark.once
+def test_an_unrelated_root_changes_the_trust_in_a_ca_only_with_force(ctl, tls, tmp_path):
+    root, issuing, other = authorities_of(tls)
+    files = [issuing, issuing + root, issuing + other, issuing + root + other]
+    for before, after in itertools.permutations(files, 2):
+        (tmp_path / "ca").write_text(before)
+        ctl.text("config", "reload", "--force")
+        (tmp_path / "ca").write_text(after)
+        is_harmful = {before, after} == {issuing, issuing + other}
+        if is_harmful:
+            assert "CN=stored" in ctl.refused("tls", "reload")
+        else:
+            ctl.text("tls", "reload")
+        is_trusted = (before if is_harmful else after) != issuing + other
+        assert bool(accepted_logins({"mill": tls.logins()["stored CA"]})) == is_trusted
+
+
+@pytest.mark.once
+@pytest.mark.parametrize("adds_root", [True, False])
+def test_a_start_does_not_change_the_trust_in_a_ca_by_accident(daemon, tls, tmp_path, adds_root):
+    _, issuing, other = authorities_of(tls)
+    for name, text in {**tls.files, "ca": issuing if adds_root else issuing + other}.items():
+        (tmp_path / name).write_text(text)
+    broker = daemon(f"--listener={tls.listeners('0.0.0.0', tmp_path)[0]}")
+    (tmp_path / "ca").write_text(issuing + other if adds_root else issuing)
+    assert "CN=stored" in str(broker.ask_rows("config diff"))
+    broker.stop()
+    broker.start()
+    wait_until(lambda: "CN=stored" in str(broker.ask_rows("problems")), "the problem", broker.text)
+    assert bool(accepted_logins({"mill": tls.logins()["stored CA"]})) == adds_root

@@ -13,6 +13,7 @@ from support.login_service import backend, url
 from support.logins import as_user, scram_line, written
 from support.ports import free_port
 from support.profile import USER
+from support.revocations import PUMP_KEY, VALVE_KEY, PskClient
 from support.sessions import await_away, keep
 from support.tls_client import Door
 from support.tokens import AUDIENCE, ISSUER, Key, key_set
@@ -121,6 +122,26 @@ def test_a_revoked_device_loses_its_will_and_its_session_is_reported(daemon, tmp
         authority.crl()
         ctl_of(node).text("tls", "reload")
     expect_only_bob_removed(node, may_return=True)
+
+
+@pytest.mark.parametrize("address", ["0.0.0.0", "127.0.0.1"])
+def test_a_removed_pre_shared_key_reaches_an_offline_device(daemon, tmp_path, address):
+    keys, port = written(tmp_path / "keys", f"anna:{VALVE_KEY}\nbob:{PUMP_KEY}\n"), free_port()
+    node = daemon(f"--listener=mqtts://{address}:{port}?psk={keys}", "--auth.anonymous=true")
+
+    def connect(**options):
+        client = PskClient("127.0.0.1", port, "bob", PUMP_KEY, "-tls1_3")
+        client.connect(**options)
+        return client
+
+    with populate(node, "bob", connect) as online:
+        online.send(wire.disconnect())
+        assert online.receive() is None
+    keys.write_text(f"anna:{VALVE_KEY}\n")
+    ctl_of(node).text("tls", "reload")
+    expect_only_bob_removed(node, may_return=True)
+    ctl_of(node).text("sessions", "delete", "bob-empty")  # A delayed will would be due now.
+    assert not published_wills(node)
 
 
 def test_a_kept_session_is_a_problem_until_its_client_returns(daemon, tmp_path):
