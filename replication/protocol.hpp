@@ -260,6 +260,7 @@ struct Report {
     crash,     // See node/crash_record.hpp.
     diverged,  // See admin/diverged_service.hpp.
     ports,     // See pair/port_report.hpp.
+    expiries,  // See node/expiry_watch.hpp.
   };
   static constexpr std::size_t kBytesMax = 4U << 20U;
   Kind kind{};

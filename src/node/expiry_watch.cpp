@@ -1,6 +1,8 @@
 #include "node/expiry_watch.hpp"
 
+#include "base/wire.hpp"
 #include "bridge/bridge_files.hpp"
+#include "config/shared_settings.hpp"
 #include "node/problem_log.hpp"
 
 #include <memory>
@@ -86,6 +88,46 @@ void ExpiryWatch::note(Problems& problems, const Certificates& listeners, Instan
   }
   record_due(of_startup_);
   record_due(of_outgoing_);
+}
+
+std::string ExpiryWatch::report(const Certificates& listeners, Instant wall_time) const {
+  std::string bytes;
+  const auto add_due = [&](const Expiries& items) {
+    for (const Expiry& item : items) {
+      if (wall_time < item.lifetime.due_at()) continue;
+      Writer writer(bytes);
+      writer.u8(item.lifetime.until <= wall_time ? 1 : 0);
+      // The names from startup_expiries() include the node.
+      writer.varint_bytes(item.needs_restart ? item.name : config_.node_id + ": " + item.name);
+      writer.varint_bytes(item.finding(wall_time));
+      writer.varint_bytes(item.remedy());
+    }
+  };
+  add_due(of_startup_);
+  add_due(of_outgoing_);
+  for (std::size_t i = 0; i < listeners.contexts().size(); ++i) {
+    const bool is_on_both =
+        i < config_.listeners.size() && is_shared(config_.listeners[i], config_);
+    if (is_on_both || !listeners.contexts()[i]) continue;
+    const ListenerContext& files = listeners.contexts()[i]->files();
+    add_due(files.expiries);
+    if (files.certificate.empty()) continue;
+    const Instant end = Instant{} + Seconds(files.expires_at_s);
+    add_due({Expiry{Expiry::Kind::own, files.certificate, {end - files.validity, end}}});
+  }
+  return bytes;
+}
+
+void ExpiryWatch::note_report(Problems& problems, std::string_view report, Instant now) {
+  for (Reader reader(report); !reader.done();) {
+    const ProblemKind kind =
+        reader.u8() == 1 ? ProblemKind::tls_file_expired : ProblemKind::tls_file_expiring;
+    const std::string_view name = reader.varint_bytes();
+    const std::string_view finding = reader.varint_bytes();
+    const std::string_view remedy = reader.varint_bytes();
+    if (!reader.ok()) return;
+    problems.record({kind, name, {}, finding, remedy, 0}, now);
+  }
 }
 
 }  // namespace tandemq

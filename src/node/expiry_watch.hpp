@@ -10,6 +10,8 @@
 #include "session/state.hpp"
 
 #include <future>
+#include <string>
+#include <string_view>
 
 namespace tandemq {
 
@@ -25,6 +27,12 @@ class ExpiryWatch {
   // Records the problems, including those of the listeners, and resolves those that have ended.
   void note(Problems& problems, const Certificates& listeners, Instant wall_time,
             Instant now) const;
+
+  // Returns the due items of the files that only this node has, because only the primary sends
+  // alerts. Each is a u8 that is 1 after its end, and its name, finding and remedy as varint bytes.
+  [[nodiscard]] std::string report(const Certificates& listeners, Instant wall_time) const;
+  // Records the problems in the standby's report(). Call it after note().
+  static void note_report(Problems& problems, std::string_view report, Instant now);
 
  private:
   const Config& config_;

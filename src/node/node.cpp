@@ -240,7 +240,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   note_storage(problems, now);
   note_crashes(problems, now);
   admin_->diverged().poll(problems, now);
-  expiries_.note(problems, certificates_, clock_.wall(), now);
+  note_expiries(problems, now);
   standby_sinks_.close();  // A primary's sinks report over MQTT.
   if (pair_) pair_->peer_status().set_sink_problems({});
   if (pair_ && stop_at_.is_never()) {
@@ -276,7 +276,7 @@ void Node::check_as_standby() {
   note_storage(problems, now);
   note_crashes(problems, now);
   admin_->diverged().poll(problems, now);
-  expiries_.note(problems, certificates_, clock_.wall(), now);
+  note_expiries(problems, now);
   expire_on_standby(problems, now);
   check_alerts(problems, now);
   // No primary is left to which the delay could lead the clients.

@@ -116,6 +116,7 @@ class Node {
 
   // node_alerts.cpp
   void note_crashes(Problems& problems, Instant now);
+  void note_expiries(Problems& problems, Instant now);
   void check_alerts(Problems& problems, Instant now);
 
   // node_shutdown.cpp

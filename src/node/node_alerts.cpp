@@ -16,6 +16,15 @@ void Node::note_crashes(Problems& problems, Instant now) {
   });
 }
 
+void Node::note_expiries(Problems& problems, Instant now) {
+  expiries_.note(problems, certificates_, clock_.wall(), now);
+  if (!pair_) return;
+  PeerStatusExchange& exchange = pair_->peer_status();
+  exchange.set_report(Report::Kind::expiries, expiries_.report(certificates_, clock_.wall()));
+  if (runner_.leads())
+    ExpiryWatch::note_report(problems, exchange.peer_report(Report::Kind::expiries), now);
+}
+
 void Node::check_alerts(Problems& problems, Instant now) {
   const NodeStatus node = status();
   AlertFacts facts{

@@ -114,3 +114,23 @@ def test_an_overdue_renewal_is_a_problem(daemon, tmp_path):
     broker = daemon(f"--listener=mqtts://127.0.0.1:{free_port()}?cert={cert}&key={key}")
     [text] = await_problems(broker, "tls_file_expiring", 1).values()
     assert "tls issue" in text
+
+
+@pytest.mark.once
+def test_the_primary_reports_the_files_of_the_standby(pair, tmp_path):
+    authority = Authority(tmp_path / "ca")
+    own = {"a": authority.issue("a"), "b": authority.issue("b", dates=days(-300, 2))}
+
+    def options(name):
+        cert, key = own[name].cert, own[name].key
+        return (f"--replication.tls.cert={cert}", f"--replication.tls.key={key}",
+                f"--listener=mqtts://127.0.0.1:{free_port()}?cert={cert}&key={key}")
+
+    nodes = pair(f"--replication.tls.ca={authority.pem}", own=options)
+    assert set(await_problems(nodes.primary, "tls_file_expiring", 2)) == {
+        "replication.tls.cert of b (/CN=b)", f"b: {own['b'].cert}"}
+    nodes.standby.stop()
+    own["b"].cert.write_text(own["a"].cert.read_text())
+    own["b"].key.write_text(own["a"].key.read_text())
+    nodes.standby.start()
+    await_problems(nodes.primary, "tls_file_expiring", 0)
