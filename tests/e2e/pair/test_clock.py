@@ -6,8 +6,10 @@ import time
 
 import pytest
 
+from support.certificates import PAST, Authority
 from support.ctl import ctl_of
 from support.paths import SUPPORT
+from support.ports import free_port
 
 SOURCE = SUPPORT / "wall_clock.cpp"
 DAY_S = 86_400
@@ -76,3 +78,25 @@ def test_a_standby_goes_by_the_time_of_its_primary(pair, library):
     one.await_sync()
     one.primary.kill()
     fetch_it(one.await_takeover())
+
+
+@pytest.mark.once
+def test_an_expired_certificate_is_renewed_only_if_both_clocks_agree(pair, library, tmp_path):
+    authority, config = Authority(tmp_path / "pair"), tmp_path / "tandemq.conf"
+    (tmp_path / "pair/ca.crt").write_text(authority.pem.read_text())
+    expired = authority.issue("own", dates=PAST)
+    url = f"mqtts://127.0.0.1:{free_port()}?cert={expired.cert}&key={expired.key}"
+    config.write_text(f"listener = {url}\n")
+    nodes = pair(own=lambda name: [f"--listener={url}"] if name == "a" else [])
+    ctl, renewal = ctl_of(nodes.primary), ("tls", "issue", "--if-due", f"--config={config}")
+
+    def set_standby_ahead(days):
+        restart_ahead(nodes.standby, library, days * DAY_S)
+        nodes.await_sync()
+        nodes.until(lambda: nodes.primary.status()["peer"].get("clock_offset_ms") ==
+                    pytest.approx(days * DAY_S * 1000, abs=SLACK_S * 1000), "the standby's time")
+
+    set_standby_ahead(1)
+    assert "the clock may be wrong" in ctl.refused(*renewal)
+    set_standby_ahead(0)
+    assert [row["certificate"] for row in ctl.rows(*renewal)] == [str(expired.cert)]
