@@ -249,6 +249,7 @@ void BridgeProtocol::on_remote_publish(mqtt::Publish&& packet) {
   }
   auto topic = incoming_.translate(packet.topic);
   strip_connection_properties(packet.properties);
+  if (settings_.map_response_topic) outgoing_.map_response_topic(packet.properties);
   if (topic) packet.topic = std::move(topic->topic);
   if (!topic) {
     drop(packet.topic, "it came from the other site, and no line gives it a name here");
@@ -381,6 +382,7 @@ void BridgeProtocol::on_local_publish(mqtt::Publish&& packet) {
     return drop(packet.topic, "it has QoS 0, and the other site reads too slowly");
   auto topic = outgoing_.translate(packet.topic);
   const std::string before = std::exchange(packet.topic, topic ? std::move(topic->topic) : "");
+  if (settings_.map_response_topic) incoming_.map_response_topic(packet.properties);
   packet.retain = packet.retain && limits_.retains;
   strip_connection_properties(packet.properties);
   const std::string_view rejection =

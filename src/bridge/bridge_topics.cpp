@@ -120,6 +120,29 @@ std::optional<CarriedTopic> BridgeLineIndex::translate(std::string_view topic) c
   return first;
 }
 
+std::optional<std::string> BridgeLineIndex::source_of(std::string_view topic) const {
+  for (const BridgeTopic& row : rows_) {
+    auto name = is_outgoing_ ? renamed(topic, row, row.remote_prefix, row.local_prefix)
+                             : renamed(topic, row, row.local_prefix, row.remote_prefix);
+    // The line may have the other direction, or an earlier line may claim the name.
+    const auto carried = name ? translate(*name) : std::nullopt;
+    if (carried && carried->topic == topic) return name;
+  }
+  return std::nullopt;
+}
+
+void BridgeLineIndex::map_response_topic(mqtt::Properties& request) const {
+  const std::string* const topic = request.text(mqtt::PropertyId::response_topic);
+  const auto source = topic != nullptr ? source_of(*topic) : std::nullopt;
+  if (!source) return;
+  mqtt::Properties mapped;
+  for (mqtt::Property property : request.list()) {
+    if (property.id == mqtt::PropertyId::response_topic) property.text = *source;
+    mapped.add(std::move(property));
+  }
+  request = std::move(mapped);
+}
+
 std::vector<const BridgeTopic*> BridgeLineIndex::overlapping_rows(std::string_view filter) const {
   std::vector<const BridgeTopic*> found;
   any_candidate(filter, true, [&](const BridgeTopic& row) {

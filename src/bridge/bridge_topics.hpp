@@ -58,6 +58,9 @@ class BridgeLineIndex {
   bool overlaps(std::string_view filter) const;
   // Returns the topic's name on the receiving side, or nothing if no line matches it.
   std::optional<CarriedTopic> translate(std::string_view topic) const;
+  // Renames the Response Topic of a request that travels against the direction of these lines, so
+  // that they carry the reply to the original name. Changes nothing if no line can do that.
+  void map_response_topic(mqtt::Properties& request) const;
   // Returns the lines that share topics with the filter, in any order.
   std::vector<const BridgeTopic*> overlapping_rows(std::string_view filter) const;
   // Summarises the lines that share topics with the filter, directly or through another such line.
@@ -73,6 +76,8 @@ class BridgeLineIndex {
   std::string source_filter(const BridgeTopic& row) const {
     return (is_outgoing_ ? row.local_prefix : row.remote_prefix) + row.filter;
   }
+  // Returns a name that translate() turns into `topic`, or nothing if there is none.
+  std::optional<std::string> source_of(std::string_view topic) const;
   // Returns whether `test` holds for a line that may cover the filter or, with `includes_narrower`,
   // may overlap it.
   bool any_candidate(std::string_view filter, bool includes_narrower, const Predicate& test) const;

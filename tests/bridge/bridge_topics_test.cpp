@@ -93,4 +93,36 @@ TEST_CASE("20,000 topic lines that one more line overlaps are summarised once") 
   CHECK(std::ranges::all_of(rows, overlaps_all));
 }
 
+TEST_CASE("a reply returns to its Response Topic whenever a line can carry it there") {
+  std::vector<BridgeTopic> lines;
+  for (const char* filter : {"#", "r"})
+    for (const auto direction : {BridgeDirection::out, BridgeDirection::in, BridgeDirection::both})
+      for (const char* local : {"", "a/"})
+        for (const char* remote : {"", "b/"})
+          lines.push_back({filter, direction, 1, local, remote});
+  const auto check = [](const BridgeLineIndex& back, const std::string& topic) {
+    const auto returns = [&](const std::string& name) {
+      const auto carried = back.translate(name);
+      return carried && carried->topic == topic;
+    };
+    bool is_possible = false;
+    for (const std::string prefix : {"", "a/", "b/"})
+      is_possible = is_possible || returns(prefix + topic) || returns(prefix + "r");
+    mqtt::Properties request;
+    request.add(mqtt::PropertyId::response_topic, topic);
+    request.add_user("kept", "1");
+    back.map_response_topic(request);
+    REQUIRE(request.list().size() == 2);
+    const std::string& mapped = request.list()[0].text;
+    CHECK((is_possible ? returns(mapped) : mapped == topic));
+  };
+  for (const BridgeTopic& first : lines)
+    for (const BridgeTopic& second : lines)
+      for (const auto direction : {BridgeDirection::out, BridgeDirection::in}) {
+        const std::vector<BridgeTopic> rows = {first, second};
+        for (const char* topic : {"r", "a/r", "b/r"})
+          check(BridgeLineIndex(rows, direction), topic);
+      }
+}
+
 }  // namespace tandemq

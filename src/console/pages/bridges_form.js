@@ -23,6 +23,7 @@ const ADVANCED = [
   ['clean_session', 'Clean session', { options: yesOrNo('no') }],
   ['resume', 'Take over an existing session', { options: yesOrNo('no') }],
   ['try_private', 'Identify as a bridge', { options: yesOrNo('yes') }],
+  ['map_response_topic', 'Add prefixes to Response Topics', { options: yesOrNo('no') }],
   ['state_topic', 'Topic for the connection state', { placeholder: 'None' }],
 ];
 
