@@ -63,9 +63,9 @@ std::vector<mqtt::SubscribeEntry> local_subscriptions(const BridgeSettings& sett
   std::vector<mqtt::SubscribeEntry> wanted;
   std::set<std::string, std::less<>> filters;
   for (const BridgeTopic& row : settings.topics)
-    if (const std::string filter = row.local_prefix + row.filter;
+    if (const std::string filter = row.share + row.local_prefix + row.filter;
         goes_out(row) && filters.insert(filter).second)
-      wanted.push_back({filter, static_cast<QoS>(row.qos), true, true, 0});
+      wanted.push_back({filter, static_cast<QoS>(row.qos), row.share.empty(), true, 0});
   return wanted;
 }
 

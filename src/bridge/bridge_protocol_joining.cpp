@@ -171,7 +171,7 @@ std::vector<mqtt::SubscribeEntry> BridgeProtocol::remote_subscriptions() {
   std::vector<mqtt::SubscribeEntry> all;
   std::set<std::string, std::less<>> filters;
   for (const BridgeTopic& row : settings_.topics) {
-    const std::string filter = row.remote_prefix + row.filter;
+    const std::string filter = row.share + row.remote_prefix + row.filter;
     if (!comes_in(row) || row.demand) continue;
     if (!filters.insert(filter).second) continue;
     // Do not request retained messages for a `both` line, or the brokers would swap their values.
@@ -198,7 +198,8 @@ void BridgeProtocol::restore_remote_subscriptions(bool session_present) {
     // Retained messages that were published with QoS 0 were not queued for the bridge.
     if (is_fixed && may_come_twice(incoming_.overlap_of(filter)))
       stale_.push_back({filter, fixed.at(filter), true, true, 0});
-    const bool again = is_v5() || compared.contains(filter);
+    // After a restart Mosquitto has the session, but not its shared subscriptions.
+    const bool again = is_v5() || is_shared(filter) || compared.contains(filter);
     if (!is_fixed && demand_.wanted.empty()) {
       old.push_back(filter);
     } else if (!is_fixed || !again) {  // follow_demand() decides about those that are not fixed.
@@ -294,6 +295,7 @@ void BridgeProtocol::send_subscribe(std::vector<mqtt::SubscribeEntry> wanted,
     if (identifier != 0) packet.properties.add(PropertyId::subscription_identifier, identifier);
     const std::size_t end = std::min(wanted.size(), i + kFiltersPerPacket);
     for (std::size_t k = i; k < end; ++k) {
+      if (is_shared(wanted[k].filter)) wanted[k].no_local = false;  // [MQTT-3.8.3-4]
       pending_subscribes_[packet.packet_id].push_back(wanted[k]);
       packet.entries.push_back(std::move(wanted[k]));
     }

@@ -199,6 +199,23 @@ std::vector<std::string> words_of(std::string_view text) {
   return words;
 }
 
+// Moves "$share/GROUP/" from the start of the subscribed filter to BridgeTopic::share.
+Result<void> extract_share(BridgeTopic& topic) {
+  std::string& prefix =
+      topic.direction == BridgeDirection::out ? topic.local_prefix : topic.remote_prefix;
+  const std::string subscribed = prefix + topic.filter;
+  const auto shared = split_shared(subscribed);
+  if (!shared || !is_mqtt_utf8(subscribed)) return {};
+  // Without No Local [MQTT-3.8.3-4], each message of a `both` line would come back.
+  if (topic.direction == BridgeDirection::both || topic.demand)
+    return failure("a shared subscription needs the direction 'in' or 'out', without 'demand'");
+  const std::size_t size = subscribed.size() - shared->filter.size();
+  topic.share = subscribed.substr(0, size);
+  topic.filter.erase(0, size - std::min(size, prefix.size()));
+  prefix.erase(0, size);
+  return {};
+}
+
 Result<BridgeTopic> parse_topic(std::string_view text) {
   constexpr std::string_view kForm =
       "expected FILTER out|in|both QOS, then optionally a local and a remote prefix";
@@ -220,6 +237,8 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
     return tl::unexpected(std::move(applied.error()));
   if (words.size() > 3) topic.local_prefix = words[3];
   if (words.size() > 4) topic.remote_prefix = words[4];
+  if (auto extracted = extract_share(topic); !extracted)
+    return tl::unexpected(std::move(extracted.error()));
   for (const std::string& prefix : {topic.local_prefix, topic.remote_prefix}) {
     const std::string whole = prefix + topic.filter;
     const bool is_prefix = prefix.find_first_of("+#") == std::string::npos && is_mqtt_utf8(prefix);

@@ -32,6 +32,7 @@ struct BridgeTopic {
   std::string local_prefix;   // The text before the filter on this broker.
   std::string remote_prefix;  // The text before the filter on the remote broker.
   bool demand = false;        // Whether to import only topics that local clients subscribe to.
+  std::string share{};  // "$share/GROUP/" if the line's subscription is shared, or else empty.
 
   bool operator==(const BridgeTopic&) const = default;
 };

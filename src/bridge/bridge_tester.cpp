@@ -140,7 +140,12 @@ BridgeTester::BridgeTester(asio::io_context& io, BridgeSettings settings, Depth 
   }
   settings_.state_topic.clear();
   settings_.resume = false;
-  for (BridgeTopic& topic : settings_.topics) topic.demand = false;  // Test the whole filter.
+  for (BridgeTopic& topic : settings_.topics) {
+    topic.demand = false;  // Test the whole filter.
+    if (goes_out(topic)) topic.share.clear();
+    // As a member of the real group, the test would take messages away from the others.
+    if (!topic.share.empty()) topic.share.insert(topic.share.size() - 1, ".test");
+  }
   begin();
 }
 
@@ -278,7 +283,7 @@ void BridgeTester::report_login(const BridgeProtocol& protocol, Microseconds rou
   for (std::string& caveat : caveats_of(settings_, limits))
     add(kCaveatStep, true, std::move(caveat));
   for (const BridgeTopic& row : settings_.topics) {
-    const std::string filter = row.remote_prefix + row.filter;
+    const std::string filter = row.share + row.remote_prefix + row.filter;
     if (comes_in(row) && protocol.remote_filters().contains(filter))
       add("subscribe", true, fmt::format("'{}' is granted", filter));
     if (comes_in(row) && protocol.denied_filters().contains(filter))

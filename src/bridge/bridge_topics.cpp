@@ -19,14 +19,15 @@ std::optional<std::string> renamed(std::string_view topic, const BridgeTopic& ro
   return name;
 }
 
-// Returns the line as it is written in the file.
+// Returns the line in the syntax of the file.
 std::string text_of(const BridgeTopic& row) {
   const auto word = [](const std::string& text) { return text.empty() ? "\"\"" : text; };
   std::string text =
       fmt::format("{} {} {}", word(row.filter),
                   kBridgeDirectionNames[static_cast<std::size_t>(row.direction)], row.qos);
-  if (!row.local_prefix.empty() || !row.remote_prefix.empty())
-    text += fmt::format(" {} {}", word(row.local_prefix), word(row.remote_prefix));
+  const std::string local = (goes_out(row) ? row.share : "") + row.local_prefix;
+  const std::string remote = (comes_in(row) ? row.share : "") + row.remote_prefix;
+  if (!local.empty() || !remote.empty()) text += fmt::format(" {} {}", word(local), word(remote));
   return row.demand ? text + " demand" : text;
 }
 

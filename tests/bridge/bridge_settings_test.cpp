@@ -84,7 +84,21 @@ TEST_CASE("what is wrong in a file of bridges is named with its line") {
         "b.conf:4: topic: '3': expected a number from 0 to 2");
   CHECK(complaint_about("topic = a#/b out 1").find("is not a topic filter") != std::string::npos);
   CHECK(complaint_about("topic = a out 1 x+/").find("is not a topic filter") != std::string::npos);
-  CHECK(complaint_about("topic = $share/g/a in 1").find("is not a topic") != std::string::npos);
+}
+
+TEST_CASE("the filter that a line subscribes to can be shared") {
+  const auto parsed = [](const std::string& line) {
+    return parse_bridges("[w]\naddress = mqtt://w\ntopic = " + line, "f", "c").value()[0].topics[0];
+  };
+  BridgeTopic expected{"a/#", BridgeDirection::in, 1, "x/", "", false, "$share/g/"};
+  for (const char* line :
+       {"$share/g/a/# in 1 x/", "a/# in 1 x/ $share/g/", "g/a/# in 1 x/ $share/"})
+    CHECK_MESSAGE(parsed(line) == expected, line);
+  expected.direction = BridgeDirection::out;
+  CHECK(parsed("a/# out 1 $share/g/x/") == expected);
+  for (const std::string line : {"$share/g/a both 1", "$share/g/a in 1 demand", "$share/g in 1",
+                                 "$share/+/a in 1", "a in 1 $share/g/", "a out 1 x/ $share/g/"})
+    CHECK_MESSAGE(complaint_about("topic = " + line).starts_with("b.conf:4: topic: "), line);
 }
 
 TEST_CASE("an address can be a WebSocket, and can have a proxy") {
