@@ -131,7 +131,7 @@ void BridgeProtocol::finish(End::Kind kind, std::string error) {
               acks_.remote_full_error.empty() && local_full_error_.empty();
   end_ = std::move(end);
   // Without DISCONNECT the other site publishes the will, which is the state "0".
-  const bool leaves_will = phase_ == Phase::serving && !settings_.state_topic.empty();
+  const bool leaves_will = phase_ == Phase::serving && settings_.has_remote_state();
   if (phase_ != Phase::connecting && !leaves_will) packets_.remote.emplace_back(mqtt::Disconnect{});
 }
 

@@ -66,7 +66,8 @@ void BridgeProtocol::send_connect() {
       !is_persistent() || (!joined_ && !settings_.resume && (is_v5() || is_probe()));
   connect.keep_alive_s = settings_.keep_alive_s;
   connect.client_id = settings_.client_id;
-  if (!is_probe()) connect.will = state_will(settings_.state_topic, settings_.retain);
+  if (!is_probe() && settings_.has_remote_state())
+    connect.will = state_will(settings_.state_topic, settings_.retain);
   if (!settings_.user.empty()) connect.user_name = settings_.user;
   connect.password = options_.password;
   connect.properties.add(PropertyId::session_expiry_interval,
@@ -182,7 +183,7 @@ void BridgeProtocol::announce_state() {
     return packet;
   };
   packets_.local.emplace_back(state(true));
-  packets_.remote.emplace_back(state(limits_.retains));
+  if (settings_.has_remote_state()) packets_.remote.emplace_back(state(limits_.retains));
 }
 
 }  // namespace tandemq

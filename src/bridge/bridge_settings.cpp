@@ -288,12 +288,14 @@ Result<void> set_key(BridgeSettings& bridge, std::string_view key, std::string_v
   if (key == "max_qos") return set_number<std::uint8_t>(bridge.max_qos, value, 0, 2);
   if (key == "max_packet_size") return parse_packet_size(bridge.max_packet_size, value);
   if (key == "state_topic") return parse_state_topic(bridge.state_topic, value);
+  if (key == "state_local_only") return parse_flag(bridge.state_local_only, value);
   if (key == "map_response_topic") return parse_flag(bridge.map_response_topic, value);
   return failure(
       "the key is not known: expected address, topic, client_id, resume, user, password, "
       "password_file, tls.ca, tls.cert, tls.key, max_inflight, keep_alive_s, session_expiry_s, "
       "queue.messages, queue.bytes, queue.qos0, map_response_topic, "
-      "protocol, try_private, clean_session, retain, max_qos, max_packet_size or state_topic");
+      "protocol, try_private, clean_session, retain, max_qos, max_packet_size, state_topic or "
+      "state_local_only");
 }
 
 bool is_name(std::string_view name) {

@@ -82,10 +82,12 @@ struct BridgeSettings {
   std::uint8_t max_qos = 2;
   std::uint32_t max_packet_size = UINT32_MAX;
   std::string state_topic{};  // A topic for a retained "1" or "0" on both brokers; may be empty.
+  bool state_local_only = false;    // Whether the remote broker gets no state and no will.
   bool map_response_topic = false;  // Whether to rename Response Topics, despite [MQTT-3.3.2-15].
   std::vector<BridgeTopic> topics;
   std::string text;  // The bridge's lines from [NAME] on, without comments and extra spaces.
 
+  [[nodiscard]] bool has_remote_state() const { return !state_topic.empty() && !state_local_only; }
   bool operator==(const BridgeSettings&) const = default;
 };
 

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
 
 namespace tandemq {
@@ -86,6 +87,20 @@ void add_losses(std::vector<std::string>& lines, const State& state, const Bridg
         before.client_id));
 }
 
+// Publishes the local state "0" for a bridge that has no will to do so, such as a new one.
+void announce_not_connected(Step& step, const BridgeSettings& settings) {
+  const std::string& topic = settings.state_topic;
+  if (topic.empty() || step.state.wills().contains(client_of(settings))) return;
+  // A line would carry the "0" to the other site after the bridge has published "1" there.
+  if (to_remote_topic(settings.topics, topic)) return;
+  if (const MessageRef old = step.state.find_retained(topic); old && old->payload == "0") return;
+  Message state;
+  state.topic = topic;
+  state.payload = "0";
+  state.retain = true;
+  std::ignore = publish_message(step, std::move(state));  // The next attempt to connect retries.
+}
+
 }  // namespace
 
 std::vector<BridgeSettings> bridges_in_force(const State& state, const std::string& cluster) {
@@ -148,6 +163,7 @@ BridgeSession bridge_session(Primary& primary, const BridgeSettings& settings, I
   BridgeSession known{session.filters, {}};
   for (std::size_t i = 0; i < session.outgoing.inflight_count(); ++i)
     known.packet_ids.insert(session.outgoing[i].packet_id);
+  announce_not_connected(step, settings);
   return known;
 }
 

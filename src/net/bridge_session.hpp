@@ -27,7 +27,8 @@ std::vector<std::string> bridge_losses(const BrokerContext& context,
 std::vector<std::string> set_bridges(Step& step, const std::vector<BridgeSettings>& wanted);
 
 // Returns a snapshot of the bridge's local session, and creates the session if there is none.
-// `entropy` is used to name this site if it has no name yet.
+// `entropy` is used to name this site if it has no name yet. Call it while the bridge is not
+// connected: it also publishes that state.
 BridgeSession bridge_session(Primary& primary, const BridgeSettings& settings, Instant now,
                              const std::array<std::uint8_t, 16>& entropy);
 

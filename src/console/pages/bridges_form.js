@@ -25,6 +25,7 @@ const ADVANCED = [
   ['try_private', 'Identify as a bridge', { options: yesOrNo('yes') }],
   ['map_response_topic', 'Add prefixes to Response Topics', { options: yesOrNo('no') }],
   ['state_topic', 'Topic for the connection state', { placeholder: 'None' }],
+  ['state_local_only', 'Publish the state only here', { options: yesOrNo('no') }],
 ];
 
 // The broker names the line of a text that the form does not show.
