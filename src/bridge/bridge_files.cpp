@@ -83,6 +83,8 @@ Result<BridgeFiles> read_bridge_files(const BridgeSettings& settings,
   auto context = make_client_context(tls_files_of(settings, address));
   if (!context) return tl::unexpected(std::move(context.error()));
   files.server.tls = std::move(*context);
+  files.server.server_name = address.server_name;
+  if (!address.server_name.empty()) accept_address_as_name(*files.server.tls);
   if (!address.alpn.empty()) {
     std::vector<unsigned char> list{static_cast<unsigned char>(address.alpn.size())};
     for (const char c : address.alpn) list.push_back(static_cast<unsigned char>(c));

@@ -115,11 +115,12 @@ Result<void> parse_address_parameters(BridgeAddress& address, std::string_view q
                             : key == "cert"                ? &address.cert
                             : key == "key"                 ? &address.key
                             : key == "alpn"                ? &address.alpn
+                            : key == "server_name"         ? &address.server_name
                                                            : nullptr;
     if (to == nullptr)
       return failure(
           "the parameter {} is not known: expected proxy, proxy_user or proxy_password_file, or "
-          "with mqtts:// and wss:// also ca, cert, key or alpn",
+          "with mqtts:// and wss:// also ca, cert, key, alpn or server_name",
           quote(key));
     auto value = decode_url_value(one.substr(std::min(equals + 1, one.size())));
     if (!value) return tl::unexpected(std::move(value.error()));
@@ -129,6 +130,11 @@ Result<void> parse_address_parameters(BridgeAddress& address, std::string_view q
     if (auto parsed = parse_proxy(address, proxy); !parsed) return parsed;
   }
   if (address.alpn.size() > UINT8_MAX) return failure("the parameter 'alpn' is too long");
+  // OpenSSL would take a leading dot to mean all subdomains.
+  if (const std::string& name = address.server_name; name.size() > UINT8_MAX ||
+                                                     name.starts_with('.') || !is_mqtt_utf8(name) ||
+                                                     has_control_character(name))
+    return failure("the parameter 'server_name': expected one name from the server's certificate");
   if (address.cert.empty() != address.key.empty())
     return failure("the parameters cert and key: one needs the other");
   if (address.proxy_user.empty() != address.proxy_password_file.empty())

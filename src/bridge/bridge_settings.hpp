@@ -51,6 +51,7 @@ struct BridgeAddress {
   std::uint16_t proxy_port = 0;
   std::string proxy_user{};           // Empty if the proxy needs no login.
   std::string proxy_password_file{};  // A file with the password on its first line.
+  std::string server_name{};          // The name in the server's certificate; empty for `host`.
 
   bool operator==(const BridgeAddress&) const = default;
 };

@@ -2,7 +2,11 @@
 
 #include "base/c_ptr.hpp"
 #include "base/ensure.hpp"
+#include "base/excerpt.hpp"
 #include "base/fmt.hpp"
+#include "base/text.hpp"
+#include "base/utf8.hpp"
+#include "config/tls/tls_chain.hpp"
 #include "config/tls/tls_files.hpp"
 
 #include <ctime>
@@ -32,6 +36,26 @@ Result<void> load(SSL_CTX* context, const ClientTlsFiles& files) {
   return use_certificate(context, file("cert", files.cert), file("key", files.key));
 }
 
+// OpenSSL calls this for each result of the verification, and continues only if it returns 1.
+int verify_address_as_name(int passed, X509_STORE_CTX* store) {
+  if (passed == 1 || X509_STORE_CTX_get_error(store) != X509_V_ERR_IP_ADDRESS_MISMATCH)
+    return passed;
+  char* const address = X509_VERIFY_PARAM_get1_ip_asc(X509_STORE_CTX_get0_param(store));
+  const bool is_named =
+      address != nullptr && X509_check_host(X509_STORE_CTX_get0_cert(store), address, 0,
+                                            X509_CHECK_FLAG_NO_WILDCARDS, nullptr) == 1;
+  OPENSSL_free(address);
+  if (is_named) X509_STORE_CTX_set_error(store, X509_V_OK);
+  return is_named ? 1 : 0;
+}
+
+std::string describe_name_mismatch(const SSL* connection) {
+  const X509* const certificate = sk_X509_value(SSL_get_peer_cert_chain(connection), 0);
+  const std::string names = certificate != nullptr ? join(certificate_names(certificate)) : "";
+  return fmt::format("it does not match the host name of the address, and is issued for '{}'",
+                     sanitize(excerpt(names, 200)));
+}
+
 }  // namespace
 
 Result<std::shared_ptr<asio::ssl::context>> make_client_context(const ClientTlsFiles& files) {
@@ -56,13 +80,17 @@ void expect_server_name(SSL* connection, const std::string& host) {
          "a certificate is compared with a name");
 }
 
+void accept_address_as_name(asio::ssl::context& context) {
+  SSL_CTX_set_verify(context.native_handle(), SSL_VERIFY_PEER, verify_address_as_name);
+}
+
 std::string client_tls_failure(SSL* connection, const asio::error_code& error) {
   const int reason = ERR_GET_REASON(static_cast<unsigned long>(error.value()));
   if (error.category() != asio::error::get_ssl_category()) return error.message();
   const long verified = SSL_get_verify_result(connection);
   if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED &&
       (verified == X509_V_ERR_HOSTNAME_MISMATCH || verified == X509_V_ERR_IP_ADDRESS_MISMATCH))
-    return kCertificateRefused + std::string("it does not match the host name of the address");
+    return kCertificateRefused + describe_name_mismatch(connection);
   if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED)
     return kCertificateRefused + std::string(X509_verify_cert_error_string(verified));
   return "no TLS with it: " + error.message();

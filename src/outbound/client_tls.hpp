@@ -30,6 +30,9 @@ Result<std::shared_ptr<asio::ssl::context>> make_client_context(const ClientTlsF
 // Makes the handshake fail unless the server's certificate is valid for `host`, which is a name or
 // an IP address. Also sends a name as SNI.
 void expect_server_name(SSL* connection, const std::string& host);
+// Also accepts a certificate that has the expected IP address as text in place of a host name, as
+// many home-made ones do in their common name.
+void accept_address_as_name(asio::ssl::context& context);
 // The start of client_tls_failure() if the server's certificate was not accepted.
 inline constexpr const char* kCertificateRefused = "its certificate is refused: ";
 // Returns the reason for a failed handshake, as a clause.

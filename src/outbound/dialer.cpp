@@ -123,7 +123,8 @@ void Dialer::secure() {
   if (!address_.tls) return upgrade();
   step_ = kDialTls;
   auto& tls = stream_->tls.emplace(stream_->socket, *address_.tls);
-  expect_server_name(tls.native_handle(), address_.host);
+  expect_server_name(tls.native_handle(),
+                     address_.server_name.empty() ? address_.host : address_.server_name);
   tls.async_handshake(asio::ssl::stream_base::client,
                       step([](Dialer& self, const asio::error_code& failed) {
                         SSL* const connection = self.stream_->tls->native_handle();

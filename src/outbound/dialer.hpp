@@ -34,6 +34,7 @@ struct ServerAddress {
   std::string websocket_path{};                       // Empty: no WebSocket.
   std::optional<HostPort> proxy{};                    // An HTTP proxy, which resolves `host`.
   std::string proxy_login{};                          // "USER:PASSWORD"; empty: none.
+  std::string server_name{};                          // The name for TLS; empty: `host`.
 };
 
 // The steps of a connection, in their order. With a proxy, the first two lead to the proxy.

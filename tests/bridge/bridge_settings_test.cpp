@@ -121,6 +121,8 @@ TEST_CASE("the error about a WebSocket or proxy names the mistake, and never a p
   const std::vector<std::pair<std::string, std::string>> mistakes = {
       {"ws://w/a b", "special characters of the path"},
       {"ws://w/?ca=/a", "with mqtts:// and wss://"},
+      {"mqtt://w?server_name=hub", "with mqtts:// and wss://"},
+      {"mqtts://w?server_name=.com", "expected one name"},
       {"mqtt://w/path", "expected HOST:PORT"},
       {"ws://w?proxy=http://p", "expected http://HOST:PORT"},
       {"ws://w?proxy=https://p:1", "expected http://HOST:PORT"},

@@ -200,8 +200,12 @@ std::vector<std::string> split_chains(std::string_view pem) {
 std::vector<std::string> certificate_names(std::string_view pem) {
   const std::vector<ChainCertificate> chain = certificates_in(pem);
   if (chain.empty()) return {};
+  return certificate_names(chain.front().get());
+}
+
+std::vector<std::string> certificate_names(const X509* certificate) {
   const CPtr<GENERAL_NAMES, GENERAL_NAMES_free> all(static_cast<GENERAL_NAMES*>(
-      X509_get_ext_d2i(chain.front().get(), NID_subject_alt_name, nullptr, nullptr)));
+      X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
   std::vector<std::string> names;
   std::array<char, 256> text{};
   for (int i = 0; all && i < sk_GENERAL_NAME_num(all.get()); ++i) {
@@ -217,8 +221,8 @@ std::vector<std::string> certificate_names(std::string_view pem) {
     }
     if (std::ranges::find(names, name) == names.end()) names.push_back(std::move(name));
   }
-  if (names.empty() && X509_NAME_get_text_by_NID(X509_get_subject_name(chain.front().get()),
-                                                 NID_commonName, text.data(), text.size()) > 0)
+  if (names.empty() && X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName,
+                                                 text.data(), text.size()) > 0)
     names.emplace_back(text.data());
   return names;
 }

@@ -23,6 +23,7 @@ std::vector<std::string> split_chains(std::string_view pem);
 
 // Returns the DNS names and IP addresses of the first certificate, or else its common name.
 std::vector<std::string> certificate_names(std::string_view pem);
+std::vector<std::string> certificate_names(const X509* certificate);
 
 // Returns whether the first certificate of `pem` has the same names as that of `old_pem`, and a
 // later start date. Two revocation lists are compared by their issuer and date of issue.
