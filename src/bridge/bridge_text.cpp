@@ -115,6 +115,17 @@ Result<void> check_files_of_draft(const BridgeSettings& draft, const BridgeSetti
   return {};
 }
 
+// Returns the name of a parameter that the URL has twice, or an empty text.
+std::string_view repeated_parameter(std::string_view url) {
+  std::set<std::string_view> names;
+  for (take_until(url, '?'); !url.empty();) {
+    std::string_view parameter = take_until(url, '&');
+    const std::string_view name = take_until(parameter, '=');
+    if (!names.insert(name).second) return name;
+  }
+  return {};
+}
+
 }  // namespace
 
 bool has_bridge_secret(std::string_view text) {
@@ -125,6 +136,27 @@ bool has_bridge_secret(std::string_view text) {
 std::string hide_bridge_secret(std::string_view line) {
   const BridgeLine parts(line);
   return parts.has_secret() ? fmt::format("{} = {}", parts.key, kStoredSecret) : std::string(line);
+}
+
+Result<void> check_new_bridge(const BridgeSettings& bridge) {
+  std::set<std::string_view> keys;
+  for (const std::string_view each : split_lines(bridge.text)) {
+    const BridgeLine line(each);
+    if (line.key != "address" && line.key != "topic" && !keys.insert(line.key).second)
+      return failure("the bridge '{}' has the key '{}' twice: remove one of the lines", bridge.name,
+                     line.key);
+    if (line.key != "address") continue;
+    if (const std::string_view name = repeated_parameter(line.value); !name.empty())
+      return failure("the bridge '{}' has the parameter '{}' twice in one address", bridge.name,
+                     name);
+  }
+  const bool has_password = !bridge.password.empty() || !bridge.password_file.empty();
+  if (has_password && bridge.user.empty() && bridge.protocol != mqtt::Version::v5)
+    return failure(
+        "the bridge '{}' has a password but no user: add 'user', or 'protocol = 5' if the other "
+        "site expects only a password",
+        bridge.name);
+  return {};
 }
 
 BridgesDiff diff_bridges(std::string_view before, std::string_view after) {
@@ -196,9 +228,9 @@ Result<BridgeSettings> parse_bridge_draft(std::string_view text, const std::stri
   if (bridges->size() != 1)
     return failure("Expected the settings of one bridge, not of {}.", bridges->size());
   BridgeSettings& draft = bridges->front();
-  return check_files_of_draft(draft, bridge_named(stored, draft.name)).map([&] {
-    return std::move(draft);
-  });
+  return check_files_of_draft(draft, bridge_named(stored, draft.name))
+      .and_then([&] { return check_new_bridge(draft); })
+      .map([&] { return std::move(draft); });
 }
 
 }  // namespace tandemq

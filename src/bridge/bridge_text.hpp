@@ -19,6 +19,11 @@ bool has_bridge_secret(std::string_view text);
 // Returns the line, with kStoredSecret in place of its value if that is a secret.
 std::string hide_bridge_secret(std::string_view line);
 
+// Fails if the bridge repeats a key or a parameter, or has a password that it may be unable to
+// send. parse_bridges() accepts these mistakes, so that bridges which are stored with them keep
+// running.
+Result<void> check_new_bridge(const BridgeSettings& bridge);
+
 struct BridgesDiff {
   std::string summary;             // "added west; removed east"
   std::vector<std::string> lines;  // "[west]", followed by lines such as "+ topic = a out 1".

@@ -5,6 +5,7 @@
 #include "base/version.hpp"
 #include "base/wrap.hpp"
 #include "bridge/bridge_settings.hpp"
+#include "bridge/bridge_text.hpp"
 #include "config/command_words.hpp"
 #include "config/files.hpp"
 #include "config/options/environment.hpp"
@@ -105,8 +106,14 @@ void check_parts(const Config& config, std::vector<Finding>& findings) {
     check_file(place + "auth.acl_file", listener.auth.acl_file.value_or(""), Acl::parse);
   }
   check_file("auth.jwt_keys", config.auth.jwt_keys, parse_jwt_keys);
-  if (const auto text = read_text_file(config.bridge_file); !config.bridge_file.empty() && text)
-    check("bridge.file: ", parse_bridges(*text, config.bridge_file, config.cluster_id));
+  if (const auto text = read_text_file(config.bridge_file); !config.bridge_file.empty() && text) {
+    const auto bridges = parse_bridges(*text, config.bridge_file, config.cluster_id);
+    check("bridge.file: ", bridges);
+    // These are only warnings, because the bridge keeps running if it is stored already.
+    for (const BridgeSettings& bridge : bridges.value_or(std::vector<BridgeSettings>()))
+      if (const auto checked = check_new_bridge(bridge); !checked)
+        findings.push_back({Finding::Severity::warning, "bridge.file: " + checked.error().text});
+  }
   if (!config.auth.http_url.empty()) check("", parse_http_login_url(config.auth.http_url));
   for (const std::string& url : config.witness.etcd) check("", parse_etcd_url(url));
   check_command("failover.fence_command", config.failover.fence_command);

@@ -3,6 +3,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "bridge/bridge_files.hpp"
+#include "bridge/bridge_text.hpp"
 #include "config/admin_address.hpp"
 #include "config/check.hpp"
 #include "config/shared_settings.hpp"
@@ -32,15 +33,21 @@ std::map<std::string, std::string> hashes_in_force(const LocalConfig& local,
   return hashes;
 }
 
-// Parses and checks the content of the item `bridges`.
-Result<std::vector<BridgeSettings>> load_bridges(std::string_view text, const Config& config) {
+// Parses and checks the content of the item `bridges`. `before` is its stored content, or null.
+Result<std::vector<BridgeSettings>> load_bridges(std::string_view text, const Config& config,
+                                                 const ItemContent& before) {
   const std::string path =
       config.bridge_file.empty() ? std::string(kBridgesItem) : config.bridge_file;
   auto bridges = parse_bridges(text, path, config.cluster_id);
   if (!bridges) return bridges;
-  for (const BridgeSettings& bridge : *bridges)
+  const auto stored = parse_bridges(before ? *before : "", path, config.cluster_id);
+  for (const BridgeSettings& bridge : *bridges) {
     if (const auto checked = check_stored_secrets(bridge); !checked)
       return failure("the bridge '{}': {}", bridge.name, checked.error().text);
+    if (stored && std::ranges::count(*stored, bridge) > 0) continue;
+    if (const auto checked = check_new_bridge(bridge); !checked)
+      return failure("{}: {}", path, checked.error().text);
+  }
   return bridges;
 }
 
@@ -164,7 +171,7 @@ Result<BuiltConfig> build_config(const LocalConfigRef& local, const ConfigHistor
     if (!applied) return tl::unexpected(std::move(applied.error()));
   } else if (!config.bridge_file.empty()) {
     const auto bridges = files.read(config.bridge_file).and_then([&](const std::string& text) {
-      return load_bridges(text, config);
+      return load_bridges(text, config, nullptr);
     });
     if (!bridges) return failure("bridge.file: " + bridges.error().text);
   }
@@ -195,7 +202,8 @@ Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRe
   proposal.version = history.number();
   for (const ItemEdit& edit : proposal.edits) {
     if (edit.name != kBridgesItem) continue;
-    auto bridges = load_bridges(edit.content ? *edit.content : "", local->config);
+    auto bridges = load_bridges(edit.content ? *edit.content : "", local->config,
+                                history.content(kBridgesItem));
     if (!bridges) return tl::unexpected(std::move(bridges.error()));
     proposal.bridges = std::move(*bridges);
   }

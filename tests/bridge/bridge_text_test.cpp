@@ -15,7 +15,7 @@ const std::string kPem = encode_base64("-----BEGIN CERTIFICATE-----\n");
 const std::string kKey = encode_base64("-----BEGIN PRIVATE KEY-----\n");
 
 std::string west(const std::string& address, const std::string& more) {
-  return "[west]\naddress = " + address + "\ntopic = a out 1\n" + more;
+  return "[west]\naddress = " + address + "\nuser = u\ntopic = a out 1\n" + more;
 }
 
 Result<BridgeSettings> draft_after(const std::string& stored, const std::string& text) {
@@ -35,7 +35,8 @@ TEST_CASE("a stored password is kept only for the same servers") {
         "s3cret");
   for (const std::string& text :
        {west("mqtts://evil", kept), west("mqtt://w:8883", kept), west("mqtts://w:1", kept),
-        west("mqtts://w?proxy=http://evil:1", kept), west("mqtts://w", kept + "address = ws://e\n"),
+        west("mqtts://w?server_name=evil", kept), west("mqtts://w?proxy=http://evil:1", kept),
+        west("mqtts://w", kept + "address = ws://e\n"),
         west("mqtts://w", kept + "tls.ca = " + kPem)})
     CHECK_MESSAGE(is_refused(draft_after(stored, text), "enter its password again"), text);
   CHECK(is_refused(draft_after(stored, "[east]\naddress = mqtts://w\ntopic = a in 0\n" + kept),
@@ -84,6 +85,21 @@ TEST_CASE("the diff of bridges shows that a secret has changed, but not the secr
   CHECK(hide_bridge_secret("password = new") == "password = (stored)");
   CHECK(hide_bridge_secret("password_file = /p") == "password_file = /p");
   CHECK(has_bridge_secret("[a]\n# password = old\n"));
+}
+
+TEST_CASE("a repeated key or a password without a user is refused, unless it is stored already") {
+  const auto refuses = [](const std::string& lines, const char* reason) {
+    const std::string text = "[west]\naddress = mqtt://w\ntopic = a out 1\n" + lines;
+    REQUIRE(parse_bridges(text, "f", "c"));
+    return is_refused(draft_after("", text), reason);
+  };
+  for (const std::string line : {"user = u\n", "retain=true\n", "queue.bytes = 1M\n"})
+    CHECK_MESSAGE(refuses(line + "max_qos = 1\n" + line, "twice"), line);
+  CHECK(refuses("address = mqtts://x?alpn=a&server_name=b&alpn=c", "'alpn' twice"));
+  CHECK_FALSE(refuses("address = wss://x?alpn=a\naddress = wss://y?alpn=a\ntopic = b in 0", ""));
+  CHECK(refuses("password = p", "no user"));
+  CHECK(refuses("password = p\nprotocol = 3.1.1", "no user"));
+  CHECK_FALSE(refuses("password = p\nprotocol = 5", ""));
 }
 
 }  // namespace tandemq
