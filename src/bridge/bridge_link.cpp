@@ -316,6 +316,7 @@ void BridgeLink::finish() {
   if (redial_now && !served_) return dial();
   const bool was_stable =
       status_.state == BridgeState::connected && callbacks_.now() - status_.since >= kStableAfter;
+  if (served_) status_.short_connections = was_stable ? 0 : status_.short_connections + 1;
   backoff_.record_end(end, was_stable);
   const bool has_sent = served_ || end.unacknowledged > 0;
   if (has_sent &&

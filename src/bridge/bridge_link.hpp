@@ -55,9 +55,10 @@ struct BridgeStatus {
   std::size_t subscriptions = 0;                // The remote subscriptions of this connection.
   std::string last_error{};                     // Empty if there has been no error.
   Instant last_error_at{};
-  Instant session_lost_at{};           // The time when the session was last lost.
-  std::string_view protocol{};         // The MQTT version of the last connection.
-  std::vector<std::string> caveats{};  // The result of caveats_of() for that connection.
+  Instant session_lost_at{};            // The time when the session was last lost.
+  std::string_view protocol{};          // The MQTT version of the last connection.
+  std::vector<std::string> caveats{};   // The result of caveats_of() for that connection.
+  std::uint64_t short_connections = 0;  // The connections in a row that ended within a minute.
 };
 
 struct BridgeCallbacks {

@@ -20,6 +20,8 @@ namespace {
 constexpr Seconds kStatusTimeout = 1s;
 constexpr Seconds kWatchInterval = 1s;
 constexpr Seconds kScanInterval{60 / BridgeDemand::kScansKept};
+constexpr std::uint64_t kFlappingConnections = 5;
+constexpr std::string_view kSubscriptionDenied = "the other site denies this subscription";
 
 using OnCompared = std::function<void(std::set<std::string>)>;
 
@@ -43,6 +45,38 @@ void compare_page(Runner& runner, const std::shared_ptr<CompareJob>& work) {
     }
     compare_page(runner, work);
   });
+}
+
+// Resolves the problems of bridges that work again or are gone. A bridge that keeps losing its
+// connection has one lasting problem, because many short ones would never raise an alert.
+void resolve_bridge_problems(Problems& problems, const std::vector<BridgeStatus>& all) {
+  std::set<std::string> unsettled;
+  for (const BridgeStatus& status : all)
+    if (status.state != BridgeState::connected || status.short_connections >= kFlappingConnections)
+      unsettled.insert(std::string(kBridgePrefix) + status.name);
+  for (const ProblemKind kind : {ProblemKind::bridge_down, ProblemKind::not_bridged})
+    for (const Problem& problem : problems.open(kind)) {
+      // A higher count stands for dropped messages, which no recovery brings back.
+      const bool is_denial = problem.detail == kSubscriptionDenied && problem.count <= 1;
+      if ((kind == ProblemKind::bridge_down || is_denial) && !unsettled.contains(problem.subject))
+        problems.resolve(kind, problem.subject);
+    }
+}
+
+// `status_at` is the time of the status on the clock of the links.
+void record_bridge_problems(BrokerContext& context, const BridgeStatus& status, Instant status_at,
+                            Instant now) {
+  const std::string client_id = std::string(kBridgePrefix) + status.name;
+  report_refused(context, client_id, now);
+  Problems& problems = context.telemetry.notes.problems;
+  if (!status.reason.empty())
+    problems.record({ProblemKind::bridge_down, client_id, {}, status.reason, status.address}, now);
+  if (status.sessions_lost > 0 && status_at < status.session_lost_at + 2 * kWatchInterval)
+    problems.record({ProblemKind::bridge_session_lost, client_id, {}, status.address, {}, 0}, now);
+  if (!status.denied.empty())
+    problems.record(
+        {ProblemKind::not_bridged, client_id, {}, kSubscriptionDenied, *status.denied.begin(), 0},
+        now);
 }
 
 }  // namespace
@@ -206,31 +240,13 @@ void Bridges::stop() {
 }
 
 void Bridges::watch() {
-  for (const auto& link : links_) {
-    const BridgeStatus status = link->status();
-    const bool has_lost_session =
-        status.sessions_lost > 0 && callbacks_.now() < status.session_lost_at + 2 * kWatchInterval;
-    runner_.post([status, has_lost_session](Primary& primary, Instant now) {
-      BrokerContext& context = primary.broker().context();
-      const std::string client_id = std::string(kBridgePrefix) + status.name;
-      report_refused(context, client_id, now);
-      Problems& problems = context.telemetry.notes.problems;
-      if (!status.reason.empty())
-        problems.record({ProblemKind::bridge_down, client_id, {}, status.reason, status.address},
-                        now);
-      if (has_lost_session)
-        problems.record({ProblemKind::bridge_session_lost, client_id, {}, status.address, {}, 0},
-                        now);
-      if (!status.denied.empty())
-        problems.record({ProblemKind::not_bridged,
-                         client_id,
-                         {},
-                         "the other site denies this subscription",
-                         *status.denied.begin(),
-                         0},
-                        now);
-    });
-  }
+  std::vector<BridgeStatus> statuses;
+  for (const auto& link : links_) statuses.push_back(link->status());
+  runner_.post([all = std::move(statuses), at = callbacks_.now()](Primary& primary, Instant now) {
+    BrokerContext& context = primary.broker().context();
+    resolve_bridge_problems(context.telemetry.notes.problems, all);
+    for (const BridgeStatus& status : all) record_bridge_problems(context, status, at, now);
+  });
   watch_timer_.expires_after(kWatchInterval);
   watch_timer_.async_wait([this](const asio::error_code& error) {
     if (!error && running_) watch();

@@ -246,12 +246,12 @@ class Contract:
     def outage(self):
         """Takes the line down, and waits until `problems` names the outage. A short run waits for
         that only at the first outage."""
-        sightings = self.sightings("bridge_down")
+        before = self.last_seen_down()
         self.line.down()
         began = time.monotonic()
         self.wait(lambda: bridge_of(self.pair.primary)["state"] != "connected", "the cut")
         if scaled(not self.reported_after_s, True):
-            self.wait(lambda: self.sightings("bridge_down") > sightings, "'problems' to name it")
+            self.wait(lambda: self.last_seen_down() > before, "'problems' to name it")
             self.reported_after_s.append(time.monotonic() - began)
         yield
         self.settle()
@@ -295,6 +295,11 @@ class Contract:
 
     def arrivals(self, stream, payload):
         return self.ends[OTHER[stream.origin]].seen[stream.topic, payload]
+
+    def last_seen_down(self):
+        """Returns when the primary last saw the problem `bridge_down`, or 0."""
+        rows = self.wait(lambda: self.pair.primary.ask_rows("problems"), "'problems'")
+        return max((row["last_at"] for row in rows if row.get("kind") == "bridge_down"), default=0)
 
     def sightings(self, *kinds):
         """Returns how often the primary has seen problems of these kinds."""
