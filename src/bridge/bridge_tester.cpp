@@ -56,6 +56,8 @@ struct BridgeTester::Exchange {
   virtual void on_lost(std::string error, bool closed_by_remote) = 0;
   virtual std::vector<mqtt::Packet> take_packets() = 0;
   [[nodiscard]] virtual bool is_done() const = 0;
+  // Returns whether this is the login test, and its connection is still accepted.
+  [[nodiscard]] virtual bool is_logged_in() const { return false; }
   virtual void report() = 0;  // Called once, after the connection is closed.
 
   BridgeTester& tester;
@@ -99,6 +101,7 @@ struct BridgeTester::Login final : Exchange {
   }
 
   [[nodiscard]] bool is_done() const override { return protocol.end() || pings == kPings; }
+  [[nodiscard]] bool is_logged_in() const override { return protocol.is_serving(); }
   void report() override { tester.report_login(protocol, round_trip); }
 
   const BridgeSettings settings;
@@ -127,12 +130,14 @@ struct BridgeTester::Publishing final : Exchange {
 };
 
 BridgeTester::BridgeTester(asio::io_context& io, BridgeSettings settings, Depth depth,
-                           std::function<Instant()> now, std::string test_topic)
+                           std::function<Instant()> now, std::string test_topic,
+                           IsLocalClient is_local)
     : io_(io),
       settings_(std::move(settings)),
       depth_(depth),
       now_(std::move(now)),
-      test_topic_(std::move(test_topic)) {
+      test_topic_(std::move(test_topic)),
+      is_local_(std::move(is_local)) {
   if (depth_ == Depth::ends_session) {
     settings_.topics.clear();
   } else {
@@ -260,9 +265,23 @@ void BridgeTester::advance() {
     finish_exchange();  // Otherwise after the write, or at the next tick.
 }
 
+// Looks for the test's open connection among our own clients. A comparison of addresses would miss
+// proxies, forwarded ports and the standby's relay.
+Result<void> BridgeTester::check_other_broker() const {
+  if (!is_local_ || !exchange_->is_logged_in()) return {};
+  const Result<bool> is_local = is_local_(settings_.client_id);
+  if (!is_local) return tl::unexpected(is_local.error());
+  if (*is_local) return failure("the address leads to this broker itself, and not to another site");
+  return {};
+}
+
 void BridgeTester::finish_exchange() {
+  const Result<void> checked = check_other_broker();
   connection_->close();
-  std::exchange(exchange_, nullptr)->report();
+  const std::unique_ptr<Exchange> finished = std::move(exchange_);
+  if (checked) return finished->report();
+  add(kConnect, false, checked.error().text);
+  next_address();
 }
 
 void BridgeTester::report_login(const BridgeProtocol& protocol, Microseconds round_trip) {

@@ -45,10 +45,14 @@ class BridgeTester {
     ends_session,  // Deletes the bridge's own remote session. The bridge must be disconnected.
   };
 
+  // Returns whether a client with this id is connected to the local broker.
+  using IsLocalClient = std::function<Result<bool>(const std::string& client_id)>;
+
   // Starts the test at once with the first address. Test messages are published under `test_topic`
   // (see BridgePublishCheck), or not at all if it is empty.
   BridgeTester(asio::io_context& io, BridgeSettings settings, Depth depth,
-               std::function<Instant()> now, std::string test_topic = "");
+               std::function<Instant()> now, std::string test_topic = "",
+               IsLocalClient is_local = nullptr);
   ~BridgeTester();
   BridgeTester(const BridgeTester&) = delete;
   BridgeTester& operator=(const BridgeTester&) = delete;
@@ -67,6 +71,7 @@ class BridgeTester {
   std::unique_ptr<Exchange> make_exchange();
   void start_exchange();
   void advance();
+  [[nodiscard]] Result<void> check_other_broker() const;
   void finish_exchange();
   void report_login(const BridgeProtocol& protocol, Microseconds round_trip);
   void continue_check();
@@ -79,6 +84,7 @@ class BridgeTester {
   const Depth depth_;
   const std::function<Instant()> now_;
   const std::string test_topic_;  // Empty if nothing is to be published.
+  const IsLocalClient is_local_;  // May be null.
   std::size_t address_ = 0;
   std::optional<BridgeAttempts> attempts_;       // The current address's; unset before it connects.
   std::uint32_t session_expiry_s_ = UINT32_MAX;  // The expiry that the probe was granted.

@@ -123,6 +123,13 @@ std::future<Result<Json>> test_from_standby(const AdminContext& admin, bool is_d
   return promise->get_future();
 }
 
+Result<bool> is_connected_here(const AdminContext& admin, const std::string& client_id) {
+  return ask_between_pages(admin, [client_id](const BrokerContext& context, Instant) {
+    const Session* const session = context.state.find_session(client_id);
+    return session != nullptr && context.clients.connections.of(session->id) != nullptr;
+  });
+}
+
 // Streams this node's test, then the standby's.
 class BridgeTest {
  public:
@@ -132,7 +139,8 @@ class BridgeTest {
         node_(std::move(node)),
         standby_(test_from_standby(admin, is_draft)),
         trial_(io_, std::move(settings), BridgeTester::Depth::all, steady_now,
-               std::move(test_topic)) {}
+               std::move(test_topic),
+               [&admin](const std::string& id) { return is_connected_here(admin, id); }) {}
 
   // Works as a RowSource.
   bool next(std::vector<Json>& rows) {
