@@ -2,8 +2,12 @@
 
 #include "access/lines.hpp"
 #include "base/fmt.hpp"
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "bridge/bridge_settings.hpp"
+#include "bridge/bridge_text.hpp"
+#include "bridge/bridge_topics.hpp"
+#include "config/host_port.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "topic/name.hpp"
 
@@ -15,6 +19,19 @@ namespace tandemq {
 namespace {
 
 using Kind = MosquittoNote::Kind;
+
+// The differences from Mosquitto's defaults that concern every bridge. They are reported once.
+constexpr std::string_view kBridgeDifferences[] = {
+    "every bridge waits up to a minute before it reconnects, and up to 15 minutes after a refused "
+    "login. Mosquitto's default was 5 to 30 seconds.",
+    "every idle bridge sends a PINGREQ twice in each keep_alive_s, and TCP keepalive probes of "
+    "about 2 MB a day. Allow for that on a metered link.",
+    "every bridge queues up to limits.bridge_queued_messages, and then drops the oldest messages. "
+    "Mosquitto dropped the newest, beyond max_queued_messages. Unless it has max_inflight, a "
+    "bridge sends up to 100 unacknowledged messages, and not 20.",
+    "every bridge drops and reports incoming messages that match no topic line. Mosquitto accepted "
+    "them, for example from a subscription that a deleted line had left behind.",
+    "with MQTT 5, every bridge adds the user property tandemq-via to its messages, against loops."};
 
 // Returns the words of `text` up to one that begins a comment.
 std::vector<std::string> words_before_comment(std::string_view text) {
@@ -43,12 +60,12 @@ TopicLine parse_topic_line(const MosquittoValue& given) {
   if (words.size() < 2) words.emplace_back("0");
   words.resize(4);
   std::ranges::replace(words, std::string("\"\""), std::string());
-  return {std::string(text.substr(marks, end - marks)),
-          to_lower(words[0]),
-          words[1],
-          words[2],
-          words[3],
-          given.place};
+  const std::string filter(text.substr(marks, end - marks));
+  const std::string direction = to_lower(words[0]);
+  // Mosquitto compares topics with the whole shared filter, so it never applies such prefixes.
+  const std::string subscribed = words[direction == "out" ? 2 : 3] + filter;
+  if (is_shared(subscribed)) return {subscribed, direction, words[1], "", "", given.place};
+  return {filter, direction, words[1], words[2], words[3], given.place};
 }
 
 // Returns a filter or a prefix as a word of a topic line in bridge.file.
@@ -97,8 +114,14 @@ class BridgeTranslator {
     add_queue();
     add_state_topic();
     add_topics();
-    if (auto parsed = parse_bridges(earlier + text_, "bridge.file", "c"); !parsed)
-      return failure(parsed.error().text + ".");
+    const auto parsed = parse_bridges(earlier + text_, "bridge.file", "c");
+    const auto valid =
+        parsed.and_then([](const auto& all) { return check_new_bridge(all.back()); });
+    if (!valid) return failure(valid.error().text + ".");
+    note_limitations(parsed->back());
+    if (earlier.empty())
+      for (const std::string_view text : kBridgeDifferences)
+        differs("connection", std::string(text));
     for (std::string& text : differences_) files_.note(Kind::differs, std::move(text));
     return text_;
   }
@@ -197,8 +220,24 @@ class BridgeTranslator {
       differs("bridge_certfile",
               "the bridge uses TLS. Mosquitto did not, because no authority is set.");
     const auto addresses = words_before_comment(value("address", "addresses"));
-    for (const std::string& address : addresses)
-      add("address", (tls ? "mqtts://" : "mqtt://") + host_and_port(address) + query);
+    const bool is_insecure = own_.is_true("bridge_insecure");
+    if (tls && is_insecure)
+      files_.note(
+          Kind::left_out,
+          own_.find("bridge_insecure")->place +
+              fmt::format("the name in the certificate of the other site must match, or the bridge "
+                          "does not connect. 'tandemqctl bridge test {}' shows that name: add it "
+                          "to the address as the parameter server_name=NAME.",
+                          name_));
+    for (const std::string& address : addresses) {
+      const std::string place = host_and_port(address);
+      std::string url = (tls ? "mqtts://" : "mqtt://") + place + query;
+      // Mosquitto accepts an IP address as the common name. A bridge needs server_name for that.
+      const auto server = parse_host_port(place);
+      if (has_ca && !is_insecure && server && parse_ip_address(server->host))
+        url += "&server_name=" + server->host;
+      add("address", url);
+    }
     if (addresses.size() > 1)
       differs("round_robin",
               "the bridge uses the first address that responds, and stays there until the "
@@ -208,6 +247,12 @@ class BridgeTranslator {
 
   void add_login() {
     add("client_id", client_id());
+    if (value("remote_clientid", "clientid").empty())
+      differs("connection",
+              fmt::format("the client id {} has the name of this machine. If Mosquitto ran under "
+                          "another host name, as in a container, set remote_clientid to its id and "
+                          "import again, or the queued messages stay behind.",
+                          in_quotes(client_id())));
     if (const std::string user = value("remote_username", "username"); !user.empty())
       add("user", user);
     if (const std::string password = value("remote_password", "password"); !password.empty())
@@ -227,6 +272,10 @@ class BridgeTranslator {
                       : version == "mqttv311" ? "3.1.1"
                       : version == "mqttv31"  ? "3.1"
                                               : version);
+    if (is_v5())
+      differs("bridge_protocol_version",
+              "Mosquitto fell back to MQTT 3.1.1 if the other site lacks MQTT 5. For that, set "
+              "'protocol = auto'.");
     if (value("try_private") == "false") add("try_private", "false");
     if (value("bridge_outgoing_retain") == "false") add("retain", "false");
     if (value("bridge_max_packet_size") != "0")
@@ -263,6 +312,10 @@ class BridgeTranslator {
   // Configures which messages are queued here while the link is down.
   void add_queue() {
     if (!sends()) return;
+    const auto window =
+        parse_number<std::uint16_t>(settings_.global.value("max_inflight_messages"));
+    if (window && *window > 0 && *window < BridgeSettings().max_inflight)
+      add("max_inflight", std::to_string(*window));
     const char* const clean =
         own_.find("local_cleansession") != nullptr ? "local_cleansession" : "cleansession";
     if (own_.is_true(clean))
@@ -281,17 +334,37 @@ class BridgeTranslator {
     if (value("notifications") == "false") return;
     std::string topic = value("notification_topic");
     if (topic.empty()) topic = fmt::format("$SYS/broker/connection/{}/state", client_id());
-    const bool is_local = own_.is_true("notifications_local_only");
-    if (!is_local && is_valid_name(topic) && !is_reserved(topic)) {
-      differs("notifications", "the state of the bridge is published with QoS 0, and not 1.");
-      return add("state_topic", topic);
-    }
-    differs(is_local ? "notifications_local_only" : "notification_topic",
-            fmt::format(
-                "the topic {} is not published, because state_topic {}. 'tandemqctl bridge list' "
-                "and the metric tandemq_bridge_up show the state.",
-                topic,
-                is_local ? "publishes at both sites" : "accepts only topics that clients may use"));
+    if (!is_valid_name(topic) || is_reserved(topic))
+      return differs(
+          "notification_topic",
+          fmt::format(
+              "the topic {} is not published, because state_topic accepts only topics that clients "
+              "may use. 'tandemqctl bridge list' and the metric tandemq_bridge_up show the state.",
+              topic));
+    differs("notifications", "the state of the bridge is published with QoS 0, and not 1.");
+    add("state_topic", topic);
+    if (own_.is_true("notifications_local_only")) add("state_local_only", "true");
+  }
+
+  // Reports the differences that depend on the parsed addresses and topics.
+  void note_limitations(const BridgeSettings& parsed) {
+    if (!parsed.state_topic.empty() && to_remote_topic(parsed.topics, parsed.state_topic))
+      differs("notification_topic",
+              "the state is not published before the first connection, because an outgoing line "
+              "matches its topic.");
+    for (const BridgeAddress& address : parsed.addresses)
+      if ((is_loopback(address.host) || address.host == host_) &&
+          std::ranges::count(settings_.listeners, std::to_string(address.port),
+                             &MosquittoListener::port) > 0)
+        differs("address",
+                "the bridge leads to this broker itself, which discards messages that return to "
+                "it. Use a client to republish messages under other topics.");
+    for (const BridgeTopic& row : parsed.topics)
+      if (const std::string filter = row.local_prefix + row.filter;
+          comes_in(row) && is_reserved(filter))
+        differs("connection", fmt::format("incoming messages to {} are dropped, because those "
+                                          "topics are reserved. Give the line a local prefix.",
+                                          in_quotes(filter)));
   }
 
   // Mosquitto also carries the topic `a` for the filter "#" with the prefix "a/".
@@ -312,6 +385,11 @@ class BridgeTranslator {
         text +=
             fmt::format(" {} {}", topic_word(line.local_prefix), topic_word(line.remote_prefix));
       add("topic", text);
+      if (line.direction == "both" || (line.direction == "in" && line.qos == "2"))
+        differences_.push_back(
+            line.place +
+            "the retained messages of the other site are not fetched again at each connection, so "
+            "a change with QoS 0 during an outage is missed.");
       if (line.direction != "in") note_parent_topic(line, line.local_prefix);
       if (line.direction != "out") note_parent_topic(line, line.remote_prefix);
     }

@@ -183,6 +183,7 @@ constexpr Option kOptions[] = {
     custom("bridge_capath", Scope::bridge),
     custom("bridge_certfile", Scope::bridge),
     custom("bridge_identity", Scope::bridge),
+    custom("bridge_insecure", Scope::bridge, Value::flag),
     custom("bridge_keyfile", Scope::bridge),
     custom("bridge_max_packet_size", Scope::bridge, Value::number),
     custom("bridge_outgoing_retain", Scope::bridge, Value::flag),
@@ -211,10 +212,6 @@ constexpr Option kOptions[] = {
                   "the routing table selects the source address; in a pair, both nodes need a "
                   "route to the other site.",
                   Kind::left_out),
-    unless("false", bridge_advice("bridge_insecure",
-                                  "the certificate of the other site must match the host name in "
-                                  "the address: connect by that name.",
-                                  Kind::left_out)),
     unless(
         "tlsv1.2",
         bridge_advice(
@@ -238,8 +235,12 @@ constexpr Option kOptions[] = {
     bridge_advice("threshold", "not needed, a bridge is always connected."),
     bridge_advice("bridge_attempt_unsubscribe",
                   "not needed, a bridge remembers its subscriptions."),
-    since_2_1(bridge_advice("bridge_max_topic_alias", kInternal)),
-    since_2_1(bridge_advice("bridge_receive_maximum", kInternal)),
+    since_2_1(bridge_advice("bridge_max_topic_alias",
+                            "a bridge uses no topic aliases, so each message has its whole topic.",
+                            Kind::differs)),
+    since_2_1(bridge_advice("bridge_receive_maximum",
+                            "the other site may send a bridge 1,000 unacknowledged messages.",
+                            Kind::differs)),
     since_2_1(
         bridge_advice("bridge_reload_type", "not needed, a changed bridge reconnects at once.")),
 };

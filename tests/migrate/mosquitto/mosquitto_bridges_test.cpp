@@ -157,8 +157,24 @@ TEST_CASE("the protocol, the limits and the state topic of a bridge are translat
   CHECK(gives("keepalive_interval 2", "keep_alive_s = 5"));
   CHECK(gives("notification_topic link/up", "state_topic = link/up"));
   CHECK(lacks("notifications false", "state_topic"));
-  for (const char* options : {"notifications_local_only true", "notification_topic $SYS/link"}) {
-    CHECK_MESSAGE(lacks(options, "state_topic"), options);
-    CHECK_MESSAGE(says(options, "is not published"), options);
-  }
+  CHECK(gives("notifications_local_only true", "state_local_only = true"));
+  CHECK(lacks("notification_topic $SYS/link", "state_topic"));
+  CHECK(says("notification_topic $SYS/link", "is not published"));
+  CHECK(gives("max_inflight_messages 1", "max_inflight = 1"));
+}
+
+TEST_CASE("a shared topic line keeps the names that its messages had in Mosquitto") {
+  CHECK(gives("topic $share/g/a in 1 x/", "topic = $share/g/a in 1"));
+  CHECK(gives("topic # in 1 x/ $share/g/y/", "topic = $share/g/y/# in 1"));
+  CHECK(gives("topic # out 1 $share/g/ y/", "topic = $share/g/# out 1"));
+  CHECK(says("topic $share/g/a both", "needs the direction"));
+}
+
+TEST_CASE("the report names the behaviour of a bridge that cannot be kept") {
+  CHECK(says("bridge_cafile /a\nbridge_insecure true", "server_name=NAME"));
+  CHECK_FALSE(says("bridge_insecure true", "server_name"));
+  CHECK(says("remote_password p", "no user"));
+  CHECK(says("topic $SYS/# in", "reserved"));
+  CHECK(says("", "15 minutes"));
+  CHECK(has_note(translated("connection o\naddress localhost\ntopic t\n"), "", "broker itself"));
 }
