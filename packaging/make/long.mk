@@ -52,7 +52,8 @@ long-bench:
 	$(call each_step,tests/bench/run --%,hostile replicated kafka)
 long-bridges:
 	$(STEP) packaging/install_deps <(echo default-jre-headless)
-	$(call long_tests,bridge_contract_others bridge_rounds mosquitto_crashes mosquitto_sessions)
+	$(call long_tests,bridge_contract_others bridge_options bridge_rounds mosquitto_crashes \
+	  mosquitto_sessions)
 long-kafka:
 	$(call long_tests,kafka_outages kafka_scaling)
 long-sparkplug:
