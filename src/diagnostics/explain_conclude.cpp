@@ -188,7 +188,8 @@ std::string_view describe_drop(DropReason reason) {
       return "the client published them to a topic of $SYS, $share, $bridge or $sink, which is "
              "for the broker alone";
     case DropReason::too_large:
-      return "the client published them and they were larger than limits.max_packet_size";
+      return "the client published them and they were larger than limits.max_packet_size or "
+             "limits.max_payload_size";
     case DropReason::bridge_loop:
       return "a bridge brought them, and they seemed to go round a ring of bridges";
     case DropReason::not_bridged:

@@ -37,7 +37,7 @@ PlainPublish read_plain(FastPath::Publisher& publisher, ByteView frame, std::siz
   const std::uint16_t packet_id = qos > 0 ? reader.u16() : 0;
   if (qos > 0 && packet_id == 0) return {};  // [MQTT-2.2.1-3]
   const bool has_properties = version == mqtt::Version::v5 && reader.u8() != 0;
-  if (!reader.ok() || has_properties || reader.size() > kFastPayloadMax) return {};
+  if (!reader.ok() || has_properties || reader.size() > publisher.lease->payload_max) return {};
   // The broker has checked each topic that has a route.
   const auto found = publisher.routes.find(topic);
   if (found == publisher.routes.end()) return {};

@@ -170,10 +170,10 @@ bool check_will(Step& step, Connection& connection, mqtt::Connect& packet) {
     refuse(step, connection, ReasonCode::not_authorized, "no right to publish the will");
     return false;
   }
-  audit_refused(
-      step, connection, topic, denied ? ReasonCode::not_authorized : problem,
-      denied ? "no right to publish to this topic" : "its topic, QoS or RETAIN flag is not allowed",
-      true);
+  audit_refused(step, connection, topic, denied ? ReasonCode::not_authorized : problem,
+                denied ? "no right to publish to this topic"
+                       : "its topic, size, QoS or RETAIN flag is not allowed",
+                true);
   step.note_drop(denied ? DropReason::not_authorized : DropReason::refused, 1, connection.client_id,
                  topic);
   if (denied) note_denied(step, connection.client_id, "publish to", topic);

@@ -27,6 +27,7 @@ ReasonCode will_error(const BrokerContext& context, const LimitsConfig& of_liste
   if (static_cast<std::uint8_t>(will.qos) > of_listener.max_qos)
     return ReasonCode::qos_not_supported;
   if (will.retain && !mqtt.retain_available) return ReasonCode::retain_not_supported;
+  if (!of_listener.allows_payload(will.payload.size())) return ReasonCode::packet_too_large;
   const TopicLimits limits{context.policy.config.limits.max_topic_levels, UINT16_MAX};
   if (!is_valid_name(will.topic, limits) || is_reserved(will.topic) ||
       (!mqtt.allow_control_characters && has_control_character(will.topic)))

@@ -25,7 +25,8 @@ inline constexpr std::size_t kFastPayloadMax = 8'000;
 // SUBACK never takes a route without the new subscription.
 struct RouteLease {
   std::atomic<bool> revoked{false};
-  mqtt::QoS qos = mqtt::QoS::at_most_once;  // The QoS of all messages on its routes.
+  mqtt::QoS qos = mqtt::QoS::at_most_once;    // The QoS of all messages on its routes.
+  std::size_t payload_max = kFastPayloadMax;  // A larger payload goes through the broker's checks.
 };
 
 struct FastRoute {

@@ -137,6 +137,8 @@ void grant_route(Step& step, Connection& publisher, const Message& message, bool
   if (!own.lease) {
     own.lease = std::make_shared<RouteLease>();
     own.lease->qos = message.qos;
+    if (!publisher.limits->allows_payload(kFastPayloadMax))
+      own.lease->payload_max = publisher.limits->max_payload_size;
   }
   own.topics.insert(message.topic);
   routes.topics.set(message.topic, 0);

@@ -25,7 +25,7 @@ enum class DropReason : std::uint8_t {
   purged,            // An operator emptied the queue.
   disk_full,         // There was no room left to store it, see store.low_bytes.
   reserved_topic,    // A client published it to $SYS, $share, $bridge or $sink.
-  too_large,         // A client of MQTT 3 published more than limits.max_packet_size.
+  too_large,         // The message exceeds limits.max_packet_size or limits.max_payload_size.
   bridge_loop,       // A bridge without MQTT 5 brought it just after an equal one had left.
   not_bridged,       // No topic rule of a bridge matches it, or too many refused ones are kept.
   out_of_order,      // It has QoS 0, and a later one from its site came by another path.

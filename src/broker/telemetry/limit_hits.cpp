@@ -31,6 +31,7 @@ constexpr LimitRow kLimitRows[] = {
     {"max_sessions", "limits.max_sessions", LimitEffect::refuses_connection},
     {"sessions_per_user", "limits.sessions_per_user", LimitEffect::refuses_connection},
     {"max_will_bytes", "limits.max_will_bytes", LimitEffect::refuses_connection},
+    {"max_payload_size", "limits.max_payload_size", LimitEffect::refuses_request},
     {"memory_publishers", "memory.max_bytes", LimitEffect::pauses_publisher},
     {"memory_connections", "memory.max_bytes", LimitEffect::refuses_connection},
 };

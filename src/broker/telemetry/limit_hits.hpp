@@ -29,6 +29,7 @@ enum class Limit : std::uint8_t {
   max_sessions,
   sessions_per_user,
   max_will_bytes,
+  max_payload_size,
   memory_publishers,  // A publisher was paused, see MemoryPressure.
   memory_connections,
   count,

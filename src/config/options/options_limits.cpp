@@ -84,6 +84,11 @@ constexpr ConfigOption kLimitOptions[] = {
      "exceeds it is disconnected (0x95). An oversized message from an MQTT 3 client is dropped and "
      "logged (see mqtt.refused_publish). Mosquitto 2.1 has the same default; earlier versions had "
      "no limit."},
+    {"limits.max_payload_size", [](Config& c) -> ConfigField { return &c.limits.max_payload_size; },
+     size(0, kPacketSizeMax), kLive,
+     "The largest payload of a message or will, like Mosquitto's message_size_limit. A larger "
+     "message is refused (0x83; for MQTT 3, see mqtt.refused_publish), and its client stays "
+     "connected. 0 means that only limits.max_packet_size applies."},
     {"limits.receive_maximum", [](Config& c) -> ConfigField { return &c.limits.receive_maximum; },
      number(1, 65'535), kLive,
      "The number of unacknowledged QoS 1 and 2 messages that a client may have in flight to the "
