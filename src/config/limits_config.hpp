@@ -23,9 +23,10 @@ struct MqttVersions {
 
 struct LimitsConfig {
   std::uint8_t max_qos = 2;  // The setting mqtt.max_qos.
-  MqttVersions versions{};   // This and the next two are copied from a ListenerConfig.
+  MqttVersions versions{};   // This and the next three are copied from a ListenerConfig.
   std::string mount_point{};
   std::string client_id_prefix{};
+  bool client_id_is_user = false;
   std::uint32_t max_connections = 0;  // 0 derives it from the open-file limit and the memory.
   std::uint32_t accept_rate = 0;      // New connections per second; 0 means no limit.
   std::uint32_t max_packet_size = 2'000'000;  // The largest packet from a client, in bytes.

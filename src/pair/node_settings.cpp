@@ -40,6 +40,7 @@ std::string text_of(const ListenerConfig& listener, const Config& config,
     text += versions.v31 ? "\n3.1" : versions.v311 ? "\n3.1.1" : "\n5";
   for (const std::string& own : {listener.mount_point, listener.client_id_prefix})
     if (!own.empty()) text += "\n" + own;
+  if (listener.client_id_is_user) text += "\nclient_id_from user";
   const ListenerAuth& auth = listener.auth;
   if (auth.anonymous) text += "\nauth.anonymous " + *auth.anonymous;
   if (auth.password_file) text += "\nauth.password_file " + content(*auth.password_file);

@@ -56,6 +56,33 @@ bool is_client_id_allowed(const BrokerContext& context, const mqtt::Connect& pac
   return packet.version == Version::v5 || packet.clean_start;
 }
 
+// Applies client_id_from=user, and returns false if the client has no name that can be its id.
+// Before the login, the claimed name stands in for the proven one. A sink keeps its own id, for
+// which it needs a trusted role.
+bool take_id_from_user(Connection& connection, const mqtt::Connect& packet) {
+  if (!connection.limits->client_id_is_user || connection.sink) return true;
+  const std::string* const certified = connection.origin->certificate_user();
+  std::string name = connection.user_name;
+  if (name.empty()) name = certified != nullptr ? *certified : packet.user_name.value_or("");
+  if (name.empty() || name.starts_with(kBridgePrefix) || name.starts_with(kSinkPrefix))
+    return false;
+  connection.client_id = std::move(name);
+  return true;
+}
+
+// Settles the identity of a client that has logged in, or refuses the client and returns false.
+bool settle_identity(Step& step, Connection& connection) {
+  if (is_transport_revoked(step, connection)) {
+    refuse(step, connection, ReasonCode::not_authorized, kLoginRevoked);
+  } else if (!take_id_from_user(connection, *connection.connect)) {
+    refuse(step, connection, ReasonCode::not_authorized,
+           "this listener needs a user name that can be the client id (client_id_from=user)");
+  } else {
+    return true;
+  }
+  return false;
+}
+
 bool is_version_allowed(const MqttVersions& allowed, Version version) {
   return version == Version::v5 ? allowed.v5 : version == Version::v31 ? allowed.v31 : allowed.v311;
 }
@@ -236,6 +263,7 @@ void connect(Step& step, Connection& connection, mqtt::Connect packet) {
     return refuse(step, connection, ReasonCode::client_identifier_not_valid,
                   "client ids that begin with $bridge/ are those of this broker's bridges");
   connection.sink = connection.client_id.starts_with(kSinkPrefix);
+  take_id_from_user(connection, packet);  // A token or SCRAM may supply the name later.
   connection.identified = asks_for_identity(packet);
   if (!may_connect(step, connection)) return;
   if (!is_client_id_allowed(step.context, packet))
@@ -258,8 +286,7 @@ void connect(Step& step, Connection& connection, mqtt::Connect packet) {
 }
 
 void accept(Step& step, Connection& connection, std::string_view data) {
-  if (is_transport_revoked(step, connection))
-    return refuse(step, connection, ReasonCode::not_authorized, kLoginRevoked);
+  if (!settle_identity(step, connection)) return;
   std::unique_ptr<mqtt::Connect> packet = std::move(connection.connect);
   mqtt::Connack connack;
   if (connection.is_v5()) connack.properties = connack_properties(step, connection, *packet, data);

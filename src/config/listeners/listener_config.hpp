@@ -38,7 +38,7 @@ struct ListenerTls {
 
 struct ListenerWebSocket {
   std::string path;  // The accepted request path; "/*" for any, empty for "/" and "/mqtt".
-  std::vector<std::string> origins;  // The origins whose pages may connect; empty for all.
+  std::vector<std::string> origins;  // The origins whose pages may connect; "*" for all.
 };
 
 // A listener's override of a limit, as the key and value of a setting.
@@ -73,6 +73,7 @@ struct ListenerConfig {
   MqttVersions versions{};              // The accepted MQTT versions.
   std::string mount_point{};            // A topic prefix that is hidden from its clients.
   std::string client_id_prefix{};       // The prefix that client ids must have.
+  bool client_id_is_user = false;       // Whether the user name replaces the client id.
   std::uint16_t number = 0;             // The position among the listeners, from 1; set on opening.
 };
 

@@ -18,6 +18,7 @@ ListenerLimits::ListenerLimits(const Config& config)
     own.limits.versions = listener.versions;
     own.limits.mount_point = listener.mount_point;
     own.limits.client_id_prefix = listener.client_id_prefix;
+    own.limits.client_id_is_user = listener.client_id_is_user;
     limits_.push_back(own.limits);
   }
 }

@@ -47,12 +47,13 @@ Result<void> parse_choice(Choice& choice, std::string_view value,
   return {};
 }
 
-// Parses origins as browsers send them: "https://example.org,http://localhost:8080".
+// Parses origins as browsers send them: "https://example.org,http://localhost:8080", or "*".
 Result<void> parse_origins(std::vector<std::string>& origins, std::string_view value) {
   for (const std::string_view one : split(value, ',')) {
     const std::size_t host = one.find("://") + 3;
     const bool has_host = one.find("://") != std::string_view::npos && host < one.size();
-    if (one != "null" && (!has_host || one.find('/', host) != std::string_view::npos))
+    if (value != "*" && one != "null" &&
+        (!has_host || one.find('/', host) != std::string_view::npos))
       return failure(
           "'{}', expected SCHEME://HOST or SCHEME://HOST:PORT without a path, separated by ','",
           one);
@@ -63,6 +64,7 @@ Result<void> parse_origins(std::vector<std::string>& origins, std::string_view v
 
 constexpr std::array<std::string_view, 3> kCertificates = {"none", "optional", "required"};
 constexpr std::array<std::string_view, 5> kUsers = {"none", "cn", "san", "fingerprint", "subject"};
+constexpr std::array<std::string_view, 2> kClientIdSources = {"client", "user"};
 constexpr std::array<std::string_view, 2> kVersions = {"1.2", "1.3"};
 constexpr std::array<std::string_view, 2> kProxyUsers = {"none", "cn"};
 
@@ -203,6 +205,10 @@ constexpr Parameter kParameters[] = {
     {"client_id_prefix", false,
      [](ListenerConfig& to, std::string value) {
        return set_text(to.client_id_prefix, std::move(value));
+     }},
+    {"client_id_from", false,
+     [](ListenerConfig& to, std::string value) {
+       return parse_choice(to.client_id_is_user, value, kClientIdSources);
      }},
     {"auth.anonymous", false,
      [](ListenerConfig& to, std::string value) {

@@ -84,7 +84,7 @@ bool read_request(ByteView text, UpgradeRequest& request) {
 
 bool is_allowed(ByteView origin, const std::vector<std::string>& origins) {
   return origins.empty() || std::any_of(origins.begin(), origins.end(), [&](ByteView one) {
-           return equals_ignoring_case(one, origin);
+           return one == "*" || equals_ignoring_case(one, origin);
          });
 }
 
