@@ -106,6 +106,7 @@ class ImportTarget {
       const auto settings = ask_settings(client);
       if (!settings) return failure(settings.error().text);
       target.data_dir_ = settings->config.data_dir;
+      target.session_expiry_v3_s_ = settings->config.limits.session_expiry_v3_s;
       target.user_ = client.broker_user();
       return target;
     }
@@ -114,6 +115,7 @@ class ImportTarget {
     auto opened = OfflineBroker::open(*read);
     if (!opened) return tl::unexpected(std::move(opened.error()));
     target.data_dir_ = read->data_dir;
+    target.session_expiry_v3_s_ = read->limits.session_expiry_v3_s;
     target.user_ = owner_of(read->data_dir);
     target.offline_ = std::move(*opened);
     target.send_ = [broker = target.offline_.get()](const Json& arguments) {
@@ -129,12 +131,21 @@ class ImportTarget {
     file.open(bridges_path(), std::ios::trunc);
   }
   [[nodiscard]] bool is_offline() const { return offline_ != nullptr; }
+  // Warns if the broker lacks the translated settings, which keep MQTT 3 sessions for ever.
+  void note_session_expiry() const {
+    if (session_expiry_v3_s_ == 0) return;
+    print_note(fmt::format(
+        "Once an MQTT 3 client has reconnected, its session expires after {} seconds offline. To "
+        "keep such sessions as Mosquitto does, set limits.session_expiry_v3_s = 0.",
+        session_expiry_v3_s_));
+  }
   Result<void> keep() { return offline_ ? offline_->keep() : Result<void>(); }
 
  private:
   std::unique_ptr<OfflineBroker> offline_;
   ImportSender::Send send_;
   std::string data_dir_;
+  std::uint32_t session_expiry_v3_s_ = 0;
   UnixUser user_;  // The broker's user.
 };
 
@@ -183,6 +194,7 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
     return print_error(fmt::format("'{}' cannot be written.", target->bridges_path()));
   if (const auto kept = target->keep(); !kept) return print_error(kept.error());
   for (const std::string& note : *report) print_note(note);
+  target->note_session_expiry();
   if (bridges.is_open())
     std::cerr << "The sessions of bridges are in " << target->bridges_path() << ".\n";
   Printer printer(*request.command, request.json, false, stdout_screen());

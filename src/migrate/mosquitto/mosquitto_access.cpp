@@ -49,14 +49,6 @@ std::string valid_passwords(const std::string& text, std::vector<std::string>& l
   return good;
 }
 
-// Replaces %c with %u. Mosquitto can force the client id to be the user name, but here the client
-// id proves nothing.
-std::string with_user_names(std::string text) {
-  for (std::size_t at = text.find("%c"); at != std::string::npos; at = text.find("%c", at))
-    text.replace(at, 2, "%u");
-  return text;
-}
-
 class AccessTranslator {
  public:
   AccessTranslator(const MosquittoSettings& settings, const MosquittoListener& listener,
@@ -81,7 +73,6 @@ class AccessTranslator {
     if (!rules_.empty()) translate_rules(*rules_.front());
     if (!dynamics_.empty()) translate_dynamic(*dynamics_.front());
     if (needs_certificate) access_.password_file.clear();
-    if (listener_.own.is_true("use_username_as_clientid")) access_.anonymous = false;
     if (!unknown_.empty()) deny_all_for_plugin();
     return access_;
   }
@@ -151,10 +142,7 @@ class AccessTranslator {
       access_.error = "its access rules cannot be parsed. " + parsed.error().text;
       return;
     }
-    const bool is_user_id = listener_.own.is_true("use_username_as_clientid");
-    const std::string named = is_user_id ? with_user_names(*text) : *text;
-    access_.acl_file = named == *text ? *files_.copy(file.value, kRuleSuffix, false)
-                                      : files_.add(named, kRuleSuffix, file.value, false);
+    access_.acl_file = *files_.copy(file.value, kRuleSuffix, false);
     const auto has = [&](std::string_view word) { return text->find(word) != std::string::npos; };
     if (has("pattern deny"))
       files_.note(

@@ -11,6 +11,7 @@
 #include "migrate/mosquitto/mosquitto_access.hpp"
 #include "migrate/mosquitto/mosquitto_bridges.hpp"
 #include "migrate/mosquitto/mosquitto_conf_options.hpp"
+#include "migrate/mosquitto/mosquitto_defaults.hpp"
 #include "migrate/mosquitto/mosquitto_listener.hpp"
 #include "migrate/mosquitto/mosquitto_settings.hpp"
 
@@ -27,9 +28,6 @@ namespace {
 using Kind = MosquittoNote::Kind;
 using Value = MosquittoOption::Value;
 
-// The size of a PUBLISH without its payload: fixed header, topic, packet id and a few properties.
-constexpr std::uint64_t kPublishHeaderSize = 5 + 65'537 + 2 + 456;
-constexpr std::uint64_t kNoPacketLimit = 268'435'456;
 constexpr std::string_view kSqlitePlugin = "mosquitto_persist_sqlite.so";
 
 // Parses a Mosquitto duration such as "2m" (months), and returns seconds.
@@ -42,6 +40,12 @@ std::optional<std::uint64_t> duration_of(std::string_view text) {
   const auto* unit = std::ranges::find(kUnits, text.back(), &std::pair<char, std::uint64_t>::first);
   if (!count || *count > UINT32_MAX || unit == std::end(kUnits)) return std::nullopt;
   return *count * unit->second;
+}
+
+// Parses a limit. A negative number means the same as 0: no limit.
+std::optional<std::uint64_t> parse_mosquitto_limit(std::string_view text) {
+  if (text.starts_with('-') && is_digits(text.substr(1))) return 0;
+  return parse_number<std::uint64_t>(text);
 }
 
 class ConfTranslator {
@@ -57,13 +61,13 @@ class ConfTranslator {
     translate_options();
     translate_inflight();
     translate_client_ids();
-    translate_sizes();
+    translate_bridge_queues();
     translate_persistence();
     translate_connections();
     note_plugins();
-    // This is closest to Mosquitto, which acknowledges a message that a full queue drops.
-    if (target_.current.limits.queue_full != QueueFull::drop_oldest)
-      settings_["limits.queue_full"] = "drop_oldest";
+    note_copies();
+    settings_.merge(mosquitto_default_settings(given_));
+    note_mosquitto_defaults(given_, target_.current, conf_.notes);
     if (given_.log_level > 0) settings_["log.level"] = kMosquittoLogLevels[given_.log_level];
     for (const ConfigOption& option : config_options())
       if (const auto found = settings_.find(option.key); found != settings_.end())
@@ -200,7 +204,7 @@ class ConfTranslator {
       const std::string& value = given->value;
       if (option.value != Value::number) {
         set(option.key, value, given->place);
-      } else if (const auto number = parse_number<std::uint64_t>(value); !number) {
+      } else if (const auto number = parse_mosquitto_limit(value); !number) {
         note(Kind::left_out, given->place + "its value is not a number; it is left out.");
       } else {
         set_number(option.key, *number == 0 && option.zero_means != 0 ? option.zero_means : *number,
@@ -243,23 +247,26 @@ class ConfTranslator {
            "allow_zero_length_clientid: an empty client id is refused on all listeners now.");
   }
 
-  void translate_sizes() {
-    constexpr std::string_view kKey = "limits.max_packet_size";
-    const MosquittoValue* payload = global_.find("message_size_limit");
-    const auto limit =
-        payload == nullptr ? std::nullopt : parse_number<std::uint64_t>(payload->value);
-    const auto before = settings_.find(kKey);
-    if (limit && *limit > 0) {
-      const std::uint64_t size = std::min<std::uint64_t>(*limit, UINT32_MAX) + kPublishHeaderSize;
-      if (before == settings_.end() ||
-          parse_number<std::uint64_t>(before->second).value_or(0) > size)
-        set_number(kKey, size, payload->place);
-      note(Kind::differs, payload->place +
-                              "limits.max_packet_size replaces it, with room for topic and "
-                              "properties. A client that sends more is disconnected.");
-    } else if (before == settings_.end() && !given_.is_2_1) {
-      settings_[std::string(kKey)] = std::to_string(kNoPacketLimit);  // 2.0 has no limit.
-    }
+  // Mosquitto's queue limits also cover its bridges, whose queues must not shrink.
+  void translate_bridge_queues() {
+    if (given_.bridges.empty()) return;
+    const auto raise = [&](const std::string& unit, std::uint64_t usual) {
+      const MosquittoValue* given = global_.find("max_queued_" + unit);
+      const auto limit = given == nullptr ? std::nullopt : parse_mosquitto_limit(given->value);
+      if (!limit || (*limit != 0 && *limit <= usual)) return;
+      const std::string key = "limits.bridge_queued_" + unit;
+      set_number(key, *limit == 0 ? find_option(key)->range.max : *limit, given->place);
+    };
+    raise("messages", LimitsConfig().bridge_queued_messages);
+    raise("bytes", LimitsConfig().bridge_queued_bytes);
+  }
+
+  void note_copies() {
+    if (conf_.files.empty()) return;
+    note(Kind::by_default,
+         "The imported files are copies. If a person or a job changes Mosquitto's users, rules, "
+         "keys or certificates, also those of bridges, the change does not reach tandemq. Change "
+         "the copies instead, and run 'tandemqctl config reload'.");
   }
 
   void translate_persistence() {
@@ -360,6 +367,7 @@ std::string report_of(const MosquittoConf& conf) {
   };
   list(Kind::left_out, "LEFT OUT: check whether you need it");
   list(Kind::differs, "DIFFERENT for clients");
+  list(Kind::by_default, "DEFAULTS that are not Mosquitto's");
   list(Kind::plugin, "PLUGINS");
   std::string names;
   for (const MosquittoNote& note : conf.notes) {

@@ -41,6 +41,7 @@ struct MosquittoTarget {
 struct MosquittoNote {
   enum class Kind : std::uint8_t {
     differs,     // Clients will see different behaviour.
+    by_default,  // As `differs`, but no line of the file is the cause.
     left_out,    // The option was not translated, so the operator may have to act.
     not_needed,  // The option has no purpose here.
     plugin,      // The note names a plugin, and its replacement if there is one.

@@ -22,8 +22,11 @@ constexpr std::string_view kLog =
     "not needed, the log goes to the standard error output and from there to systemd's journal; "
     "see log.level.";
 constexpr std::string_view kSystemd = "not needed, the package's systemd unit handles it.";
-constexpr std::string_view kWebsockets =
-    "not needed, a WebSocket handshake is limited to 8 KB, and log.level covers all listeners.";
+constexpr std::string_view kHeaderLimit =
+    "a WebSocket handshake is limited to 8 KB, including cookies.";
+constexpr std::string_view kDropsForV3 =
+    "an MQTT 3 client that breaks this limit stays connected, and its message or will is dropped "
+    "and logged. To disconnect such clients, set mqtt.refused_publish = close.";
 constexpr std::string_view kInternal =
     "not needed, it has no equivalent and nothing depends on it.";
 constexpr std::string_view kBridgeCiphers =
@@ -55,26 +58,50 @@ constexpr Option unless(std::string_view harmless, Option option) {
   if (harmless == "false") option.value = Value::flag;
   return option;
 }
+// Adds a note to an option that is translated, but not exactly.
+constexpr Option noted(Option option, std::string_view difference, std::string_view harmless = {}) {
+  option.advice = difference;
+  option.kind = Kind::differs;
+  option.harmless = harmless;
+  return option;
+}
 constexpr Option since_2_1(Option option) {
   option.is_2_1 = true;
   return option;
 }
 
 constexpr Option kOptions[] = {
-    copied("max_keepalive", Scope::global, Value::number, "limits.max_keepalive_s", kNoLimitU16),
+    noted(copied("max_keepalive", Scope::global, Value::number, "limits.max_keepalive_s",
+                 kNoLimitU16),
+          "an MQTT 3 client with a longer Keep Alive is accepted. Mosquitto 2.0.12 and later "
+          "refuse such a client.",
+          "0"),
     copied("max_queued_messages", Scope::global, Value::number, "limits.max_queued_messages",
            kNoLimitU32),
-    copied("max_queued_bytes", Scope::global, Value::number, "limits.max_queued_bytes",
-           kNoLimitBytes),
-    copied("max_packet_size", Scope::global, Value::number, "limits.max_packet_size",
-           kNoLimitPacket),
+    noted(copied("max_queued_bytes", Scope::global, Value::number, "limits.max_queued_bytes",
+                 kNoLimitBytes),
+          "Mosquitto counted only payloads. Topics and properties count too now, so a queue holds "
+          "fewer messages.",
+          "0"),
+    noted(copied("max_packet_size", Scope::global, Value::number, "limits.max_packet_size",
+                 kNoLimitPacket),
+          kDropsForV3),
+    noted(copied("message_size_limit", Scope::global, Value::number, "limits.max_payload_size"),
+          "a larger message is refused with 0x83, not 0x95. An MQTT 3 client with a larger will is "
+          "accepted without its will.",
+          "0"),
     copied("queue_qos0_messages", Scope::global, Value::flag, "mqtt.queue_qos0"),
-    copied("retain_available", Scope::global, Value::flag, "mqtt.retain_available"),
+    noted(copied("retain_available", Scope::global, Value::flag, "mqtt.retain_available"),
+          kDropsForV3, "true"),
+    since_2_1(noted(
+        copied("global_max_clients", Scope::global, Value::number, "limits.max_sessions"),
+        "only persistent sessions count. limits.max_connections limits the other clients.", "-1")),
     copied("sys_interval", Scope::global, Value::number, "mqtt.sys_interval_s"),
     since_2_1(
         copied("global_max_connections", Scope::global, Value::number, "limits.max_connections")),
 
-    custom("max_inflight_messages", Scope::global, Value::number),
+    noted(custom("max_inflight_messages", Scope::global, Value::number),
+          "the limit also applies to an MQTT 5 client that asks for a larger window.", "0"),
     custom("allow_zero_length_clientid", Scope::security, Value::flag),
     custom("password_file", Scope::security),
     custom("acl_file", Scope::security),
@@ -85,7 +112,6 @@ constexpr Option kOptions[] = {
     custom("persistence_file", Scope::global),
     custom("persistence_location", Scope::global),
     custom("persistent_client_expiration", Scope::global, Value::word),
-    custom("message_size_limit", Scope::global, Value::number),
     custom("clientid_prefixes", Scope::global),
     custom("log_type", Scope::global),
     custom("port", Scope::listener, Value::number),
@@ -93,9 +119,10 @@ constexpr Option kOptions[] = {
     custom("bind_interface", Scope::listener),
     custom("socket_domain", Scope::listener, Value::word),
     custom("protocol", Scope::listener, Value::word),
+    custom("use_username_as_clientid", Scope::listener, Value::flag),
     custom("mount_point", Scope::listener),
     custom("max_connections", Scope::listener, Value::number),
-    custom("max_qos", Scope::listener, Value::number),
+    noted(custom("max_qos", Scope::listener, Value::number), kDropsForV3, "2"),
     custom("max_topic_alias", Scope::listener, Value::number),
     since_2_1(custom("accept_protocol_versions", Scope::listener)),
     since_2_1(custom("enable_proxy_protocol", Scope::listener, Value::number)),
@@ -131,14 +158,16 @@ constexpr Option kOptions[] = {
     advised("log_timestamp", kLog),
     advised("log_timestamp_format", kLog),
     advised("connection_messages", kLog),
-    advised("websockets_log_level", kWebsockets),
-    advised("websockets_headers_size", kWebsockets),
+    advised("websockets_log_level", kLog),
+    advised("websockets_headers_size", kHeaderLimit, Kind::differs),
     advised("pid_file", kSystemd),
     advised("user", kSystemd),
     advised("auth_plugin_deny_special_chars", kInternal),
     since_2_1(advised("max_topic_alias_broker", kInternal, Kind::not_needed, Scope::listener)),
-    since_2_1(advised("packet_buffer_size", kInternal)),
-    since_2_1(advised("enable_control_api", "use tandemqctl.")),
+    since_2_1(advised("packet_buffer_size", kHeaderLimit, Kind::differs)),
+    since_2_1(unless("false", advised("enable_control_api",
+                                      "the topic $CONTROL/broker/v1 is not served. Use tandemqctl.",
+                                      Kind::left_out))),
     advised("retry_interval", kInternal),
     advised("http_dir", "no files are served over HTTP. A web server can do that.", Kind::left_out,
             Scope::listener),
@@ -152,17 +181,14 @@ constexpr Option kOptions[] = {
     since_2_1(advised("listener_auto_id_prefix",
                       "the client ids that the broker chooses begin with 'auto-'.", Kind::differs,
                       Scope::listener)),
-    advised(
-        "check_retain_source",
-        "a retained message is also sent if its publisher has lost the right to publish it. Remove "
-        "such messages with 'tandemqctl retained delete'.",
-        Kind::differs),
+    unless("false", advised("check_retain_source",
+                            "a retained message is also sent if its publisher has lost the right "
+                            "to publish it. Remove "
+                            "such messages with 'tandemqctl retained delete'.",
+                            Kind::differs)),
     advised("max_inflight_bytes", "messages in flight are counted, see limits.max_inflight.",
             Kind::differs),
-    advised("retain_expiry_interval",
-            "a retained message stays until its own Message Expiry Interval has run out.",
-            Kind::differs),
-    since_2_1(advised("global_max_clients", "see limits.max_sessions.", Kind::differs)),
+    since_2_1(advised("retain_expiry_interval", "not needed, expired messages are removed.")),
     advised(
         "memory_limit",
         "see memory.message_cache_bytes, and MemoryMax= of the systemd service for a hard limit.",
@@ -170,10 +196,6 @@ constexpr Option kOptions[] = {
     advised("set_tcp_nodelay", "not needed, it is always on."),
     advised("upgrade_outgoing_qos",
             "a message is never sent with a higher QoS than it was published with.", Kind::differs),
-    unless("false", advised("use_username_as_clientid",
-                            "clients keep the client ids that they send. Their rights depend on "
-                            "the user name: %c in the ACL file has become %u.",
-                            Kind::differs, Scope::listener)),
 
     custom("connection", Scope::bridge, Value::word),
     custom("address", Scope::bridge),

@@ -14,6 +14,12 @@ namespace {
 
 using Kind = MosquittoNote::Kind;
 
+// Returns the file in which certbot keeps this certificate with its chain, or a placeholder.
+std::string full_chain_of(const std::string& certfile) {
+  if (!certfile.ends_with("/cert.pem")) return "CERTIFICATE_WITH_CHAIN";
+  return certfile.substr(0, certfile.rfind('/')) + "/fullchain.pem";
+}
+
 class ListenerTranslator {
  public:
   ListenerTranslator(const MosquittoSettings& settings, const MosquittoListener& listener,
@@ -27,7 +33,10 @@ class ListenerTranslator {
       if (auto done = (this->*step)(); !done) return tl::unexpected(std::move(done.error()));
     out_.access = translate_access(settings_, listener_, files_);
     if (!out_.access.error.empty()) return failure(out_.access.error);
+    if (is_websocket() && own_.origins.empty()) allow_all_origins();
     add_addresses();
+    if (out_.urls.size() > 1 && parse_number<std::uint64_t>(value("max_connections")) > 0U)
+      note(Kind::differs, "max_connections counts the clients of IPv4 and of IPv6 separately.");
     return std::move(out_);
   }
 
@@ -49,9 +58,10 @@ class ListenerTranslator {
     if (is_unix() && is_websocket()) return failure("WebSocket on a unix socket is not supported.");
     if (listener_.port == "0" && !is_unix())
       return failure("port 0 is for a unix socket, and its path is missing.");
-    if (has("bind_interface") && listener_.host.empty())
+    if (has("bind_interface"))  // In Mosquitto, the interface overrides the listener's address.
       return failure(
-          "a listener binds to an address here, not to an interface. Add it with the address of "
+          "a listener binds to an address here, not to an interface (bind_interface). Add it with "
+          "the address of "
           "the interface.");
     if (own_.is_true("proxy_protocol_v2_require_tls") && !listener_.has_users_from_proxy())
       return failure(
@@ -100,7 +110,7 @@ class ListenerTranslator {
           "TLS. Add it as mqtts://HOST:PORT?cert=FILE&key=FILE, see docs/guides/tls.md.");
     if (has("tls_engine") || value("tls_keyform") == "engine")
       return failure("its key is in an OpenSSL engine. Add it with a key in a file.");
-    if (auto done = has_certificate ? add_certificate(names_user) : add_psk(); !done) return done;
+    if (auto done = add_credentials(has_certificate, names_user); !done) return done;
     const std::string version = value("tls_version");
     if (version == "tlsv1.3") add("min_version", "1.3");
     if (version != "tlsv1.3" && version != "tlsv1.2")
@@ -111,6 +121,25 @@ class ListenerTranslator {
     if (has("ciphers_tls1.3")) append_item(ciphers, value("ciphers_tls1.3"), ":");
     if (!ciphers.empty()) add("ciphers", ciphers);
     return {};
+  }
+
+  Result<void> add_credentials(bool has_certificate, bool names_user) {
+    // If the identity of a key is the user, Mosquitto refuses every client without a key.
+    if (!has_certificate || (has("psk_hint") && names_user)) return add_psk(names_user);
+    if (auto added = add_certificate(names_user); !added || !has("psk_hint")) return added;
+    if (!own_.is_true("require_certificate")) return add_psk(names_user);
+    note(Kind::left_out,
+         "clients with a pre-shared key (psk_hint) are refused, because client certificates are "
+         "required. Give those clients a listener of their own.");
+    return {};
+  }
+
+  // Reports that the renewal of `option`'s file ends, if the last parameter names a copy.
+  void note_renewal(std::string_view option, std::string_view remedy) {
+    if (out_.parameters.back().second == value(option)) return;
+    files_.note(Kind::left_out,
+                fmt::format("{}tandemq uses a copy, which EXPIRES even if {} is renewed. {}",
+                            own_.find(option)->place, value(option), remedy));
   }
 
   void note(Kind kind, const std::string& text) { files_.note(kind, place() + text); }
@@ -154,6 +183,12 @@ class ListenerTranslator {
       if (!certificate->ends_with('\n')) *certificate += '\n';
       add("cert", files_.add(*certificate + chain, ".crt", value("certfile"), false));
     }
+    note_renewal(
+        "certfile",
+        fmt::format("Run 'tandemqctl tls set {} {} --port={}' after each renewal; with certbot, "
+                    "make that command the --deploy-hook. See docs/guides/certificate.md.",
+                    chain.empty() ? value("certfile") : full_chain_of(value("certfile")),
+                    value("keyfile"), listener_.port));
     if (auto added = add_file("keyfile", "key", ".key", true); !added) return added;
     if (required) return add_client_certificates(*trusted);
     if (names_user)
@@ -178,10 +213,14 @@ class ListenerTranslator {
                      : own_.is_true("use_subject_as_username") ? "subject"
                                                                : "none");
     if (!has("crlfile")) return {};
-    return add_file("crlfile", "crl", ".crl", false);
+    if (auto added = add_file("crlfile", "crl", ".crl", false); !added) return added;
+    note_renewal("crlfile",
+                 fmt::format("Write each new list to {}, and run 'tandemqctl tls reload'.",
+                             out_.parameters.back().second));
+    return {};
   }
 
-  Result<void> add_psk() {
+  Result<void> add_psk(bool names_user) {
     const MosquittoValue* file = own_.find("psk_file");
     if (file == nullptr) file = settings_.global.find("psk_file");
     if (file == nullptr)
@@ -192,7 +231,7 @@ class ListenerTranslator {
     if (!path) return failure("psk_file cannot be used. " + path.error().text);
     add("psk", *path);
     add("psk_hint", value("psk_hint"));
-    if (!own_.is_true("use_identity_as_username")) add("user_from", "none");
+    if (!names_user) add("user_from", "none");
     return {};
   }
 
@@ -216,8 +255,18 @@ class ListenerTranslator {
     if (has("mount_point")) add("mount_point", value("mount_point"));
     if (const MosquittoValue* prefix = settings_.global.find("clientid_prefixes"))
       add("client_id_prefix", prefix->value);
+    if (own_.is_true("use_username_as_clientid")) add("client_id_from", "user");
     if (is_websocket() && !own_.origins.empty()) add_origins();
     return {};
+  }
+
+  // Mosquitto accepts the pages of every site. Without `origin`, such pages need a password here.
+  void allow_all_origins() {
+    if (!out_.access.anonymous && !own_.is_true("require_certificate")) return;
+    add("origin", "*");
+    note(Kind::differs,
+         "as in Mosquitto, a web page of any Origin may connect without a password (origin=*). It "
+         "is safer to list the sites of your dashboards in that parameter.");
   }
 
   // Mosquitto compares the whole header, so a value that no browser sends admits no page.
@@ -225,7 +274,7 @@ class ListenerTranslator {
     constexpr const char* kNoPage = "https://none.invalid";
     std::string origins;
     for (const auto& [origin, line] : own_.origins) {
-      if (origin.find(',') == std::string::npos &&
+      if (origin.find_first_of(",*") == std::string::npos &&
           parse_listener_url("ws://127.0.0.1:1?origin=" + encode_url_value(origin)))
         append_item(origins, origin, ",");
       else
@@ -259,6 +308,9 @@ class ListenerTranslator {
       // Mosquitto runs in the directory /.
       const std::string path = (listener_.host.starts_with('/') ? "" : "/") + listener_.host;
       add("mode", "0770");
+      note(Kind::differs,
+           "the socket belongs to the user and group of tandemq now. Add its clients to that "
+           "group, and check that the service may write to the socket's directory.");
       return out_.urls.push_back("unix://" + path);
     }
     std::vector<std::string> hosts = {listener_.host};

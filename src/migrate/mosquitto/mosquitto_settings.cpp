@@ -6,6 +6,7 @@
 #include "migrate/mosquitto/mosquitto_conf_options.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <utility>
 
 namespace tandemq {
@@ -25,6 +26,14 @@ std::string_view value_read(const MosquittoOption& option, std::string_view rest
   const std::string_view word = name_and_value(rest).first;
   if (option.value != MosquittoOption::Value::flag) return word;
   return word == "1" ? "true" : word == "0" ? "false" : word;
+}
+
+// Compares file names as Mosquitto does, which reads A.conf, a.conf, B.conf and then _.conf.
+bool is_included_before(const std::string& left, const std::string& right) {
+  const auto rank = [](char letter) {
+    return std::pair(std::toupper(static_cast<unsigned char>(letter)), letter);
+  };
+  return std::ranges::lexicographical_compare(left, right, {}, rank, rank);
 }
 
 // The options that make Mosquitto open its default listener on port 1883, if they precede the first
@@ -76,13 +85,13 @@ class SettingsReader {
 
   // Reads the files of an include_dir, which takes effect only in the main file.
   void include(const MosquittoText& from, std::string_view directory, const std::string& place) {
-    bool found = false;
-    for (const MosquittoText& included : texts_) {
-      if (!from.directory.empty() || included.directory != directory || directory.empty()) continue;
-      read_text(included);
-      found = true;
-    }
-    if (!found) note(Kind::left_out, place + "no file was read from it.");
+    std::vector<const MosquittoText*> files;
+    for (const MosquittoText& text : texts_)
+      if (from.directory.empty() && text.directory == directory && !directory.empty())
+        files.push_back(&text);
+    std::ranges::stable_sort(files, is_included_before, &MosquittoText::name);
+    for (const MosquittoText* file : files) read_text(*file);
+    if (files.empty()) note(Kind::left_out, place + "no file was read from it.");
   }
 
   // Maps the former name of an option to its current one.
@@ -95,6 +104,8 @@ class SettingsReader {
     const std::string_view name = current_name(written);
     if (name == "listener") return read_listener(rest, place);
     if (name == "log_type") return read_log_type(name_and_value(rest).first, place);
+    if (name == "log_dest" && name_and_value(rest).first == "topic")
+      return note(Kind::differs, place + "the log is not published under $SYS/broker/log.");
     if (read_plugin(name, rest, place)) return;
     const MosquittoOption* option = find_mosquitto_option(name);
     if (option == nullptr) return read_unknown(name, place);

@@ -121,7 +121,7 @@ TEST_CASE("a client id that had to be the user name gives no rights of others") 
       "acl_file /a\npassword_file /p\nallow_anonymous true\n"
       "listener 1 ::1\nuse_username_as_clientid true\nlistener 2 ::1\n",
       {{"/a", "pattern write dev/%c\n"}, {"/p", ""}});
-  CHECK(text_of(conf, "/new.acl") == "pattern write dev/%u\n");
-  CHECK(text_of(conf, "/new-2.acl") == "pattern write dev/%c\n");
-  CHECK(has_line(conf, "listener = mqtt://[::1]:1?auth.acl_file=/new.acl&auth.anonymous=false"));
+  CHECK(text_of(conf, "/new.acl") == "pattern write dev/%c\n");
+  CHECK(has_line(conf, "listener = mqtt://[::1]:1?client_id_from=user&auth.anonymous=true"));
+  CHECK(has_line(conf, "listener = mqtt://[::1]:2?auth.anonymous=true"));
 }

@@ -59,7 +59,10 @@ TEST_CASE("a file as a distribution ships it is translated whole") {
        {"c.conf", "max_keepalive 60\n", "/elsewhere"}});
   CHECK(conf.lines == Lines{"listener = mqtt://127.0.0.1:1884?auth.anonymous=true",
                             "auth.password_file = /etc/mosquitto/passwd",
-                            "limits.max_packet_size = 268435456"});
+                            "limits.max_packet_size = 268435456", "limits.max_inflight = 20",
+                            "limits.queue_full = drop_newest", "limits.session_expiry_v3_s = 0",
+                            "mqtt.allow_control_characters = false",
+                            "mqtt.check_payload_format = false"});
   CHECK(conf.database == "/var/lib/mosquitto/mosquitto.db");
   CHECK(has_note(conf, "m.conf:3: pid_file: ", "not needed"));
   CHECK(has_note(conf, "m.conf:8: log_dest: ", "journal"));
@@ -136,13 +139,20 @@ TEST_CASE("what the node has already lets nobody in who was refused, and its use
   CHECK(has_note(conf, "Clients without a user name can no longer connect", ""));
 }
 
-TEST_CASE("a limit of the payload leaves room for the rest of the packet") {
-  CHECK(config_of("message_size_limit 1000\n").limits.max_packet_size == 67'000);
-  CHECK(config_of("message_size_limit 1000\nmax_packet_size 500\n").limits.max_packet_size == 500);
-  CHECK(config_of("message_size_limit 10\nmax_packet_size 900000\n").limits.max_packet_size ==
-        66'010);
-  CHECK(has_note(translated("message_size_limit 9\n"), "m.conf:1: message_size_limit",
-                 "limits.max_packet_size"));
+TEST_CASE("the queue of a bridge does not shrink") {
+  const auto limit = [](const std::string& count) {
+    return config_of("max_queued_messages " + count + "\nconnection a\n")
+        .limits.bridge_queued_messages;
+  };
+  CHECK(limit("10") == 1'000'000);
+  CHECK(limit("5000000") == 5'000'000);
+  CHECK(limit("-1") == 1'000'000'000);
+}
+
+TEST_CASE("payloads and packets have separate limits") {
+  const Config both = config_of("message_size_limit 10\nmax_packet_size 900\n");
+  CHECK(both.limits.max_payload_size == 10);
+  CHECK(both.limits.max_packet_size == 900);
   CHECK(config_of("").limits.max_packet_size == 268'435'456);  // None in 2.0.
   CHECK(config_of("enable_control_api true\n").limits.max_packet_size == 2'000'000);  // 2.1
 }
@@ -180,9 +190,13 @@ TEST_CASE("the report names every plugin") {
 }
 
 TEST_CASE("the report is a list to be checked off") {
-  const std::string report = report_of(translated(
-      "listener 1 ::1\nconnection office\nuser x\npid_file y\nupgrade_outgoing_qos true\n"));
-  CHECK(report ==
+  MosquittoConf conf = translated(
+      "listener 1 ::1\nconnection office\nuser x\npid_file y\nupgrade_outgoing_qos true\n");
+  conf.lines.resize(3);  // The defaults have their own tests.
+  std::erase_if(conf.notes, [](const MosquittoNote& note) {
+    return note.kind == MosquittoNote::Kind::by_default;
+  });
+  CHECK(report_of(conf) ==
         "IMPORTED\n"
         "  listener = mqtt://[::1]:1\n"
         "  auth.anonymous = false\n"
@@ -202,11 +216,10 @@ TEST_CASE("no option goes unseen") {
   CHECK(has_note(translated("colour red\n"), "m.conf:1: colour", "no such option"));
   CHECK(
       has_note(translated("persistent_client_expiration 5\n"), "m.conf:1: persistent_client", ""));
-  const std::size_t usual = translated("").notes.size();
   for (const MosquittoOption& option : mosquitto_options()) {
     if (option.advice.empty()) continue;
     const std::string text = std::string(option.name) + " 7\n";
-    CHECK_MESSAGE(translated(text).notes.size() > usual, text);
+    CHECK_MESSAGE(has_note(translated(text), "m.conf:1: ", option.advice), text);
     CHECK(option.advice.ends_with('.'));
     CHECK(find_mosquitto_option(option.name) == &option);
   }

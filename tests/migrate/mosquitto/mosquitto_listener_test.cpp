@@ -102,6 +102,7 @@ TEST_CASE("a listener is left out if what protects it is not there") {
     CHECK_MESSAGE(refusal_of(options) != "none", options);
   CHECK(refusal_of("protocol mqtt\n") == "none");
   CHECK(urls_of("listener 1\nbind_interface eth1\n").empty());
+  CHECK(urls_of("listener 1 0.0.0.0\nbind_interface eth1\n").empty());
   const MosquittoConf none = translated("listener 0\n");
   CHECK(none.lines.front() == "auth.anonymous = false");  // Also on the default listener.
 }
@@ -131,6 +132,27 @@ TEST_CASE("an origin that no browser sends admits no page, and the listener stay
   CHECK(report_of(translated(ws)).find("m.conf:3: websockets_origin: 'example.org' is left out") !=
         std::string::npos);
   CHECK(urls_of("listener 1 ::1\nwebsockets_origin http://a\n") == Lines{"mqtt://[::1]:1"});
+}
+
+TEST_CASE("pages of every site get in without a password only where Mosquitto lets them") {
+  const std::string ws = "listener 1 ::1\nprotocol websockets\n";
+  CHECK(urls_of(ws + "allow_anonymous true\n") ==
+        Lines{"ws://[::1]:1/*?origin=*&auth.anonymous=true"});
+  CHECK(urls_of(ws + "certfile c\nkeyfile k\ncafile a\nrequire_certificate true\n")
+            .at(0)
+            .ends_with("origin=*"));
+  CHECK(urls_of(ws + "websockets_origin *\n") ==
+        Lines{"ws://[::1]:1/*?origin=https://none.invalid"});
+}
+
+TEST_CASE("the report says how to renew each copied file that expires") {
+  const std::string text =
+      "listener 1 ::1\ncertfile c\nkeyfile k\ncafile a\nrequire_certificate true\ncrlfile r\n";
+  const std::string report =
+      report_of(translate_mosquitto_conf({{"m", text, ""}}, {.files = "/new"}));
+  for (const char* part : {"'tandemqctl tls set c k --port=1'", "certbot", "list to /new.crl"})
+    CHECK_MESSAGE(report.find(part) != std::string::npos, part);
+  CHECK(report_of(translated(text)).find("EXPIRES") == std::string::npos);  // No copies.
 }
 
 TEST_CASE("behind a proxy the certificate names the user, and is the only way in") {
