@@ -53,7 +53,7 @@ long-bench:
 long-bridges:
 	$(STEP) packaging/install_deps <(echo default-jre-headless)
 	$(call long_tests,bridge_contract_others bridge_options bridge_rounds mosquitto_crashes \
-	  mosquitto_sessions)
+	  mosquitto_every_option mosquitto_sessions)
 long-kafka:
 	$(call long_tests,kafka_outages kafka_scaling)
 long-sparkplug:

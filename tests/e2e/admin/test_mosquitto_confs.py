@@ -7,35 +7,11 @@ import tempfile
 
 import pytest
 
-from support import profile
 from support.ctl import Ctl
-from support.daemon import Daemon
-from support.mosquitto_conf import DATA, Case, Pki
+from support.mosquitto_conf import DATA, Case, Moved, Pki
 from support.paths import DAEMON
-from support.wait import wait_until
 
 pytestmark = pytest.mark.xdist_group("mosquitto-conf")  # They share the certificates.
-
-
-class Moved(Daemon):
-    """Only the settings that the import has written."""
-
-    def __init__(self, conf, case):
-        self.conf, self.case = conf, case
-        super().__init__([])
-
-    def launch(self):
-        with self.log.open("ab") as log:
-            self.process = subprocess.Popen(
-                [DAEMON, f"--config={self.conf}", f"--data.dir={self.directory / 'data'}",
-                 f"--admin.socket={self.directory / 'admin.sock'}", "--admin.http=", "--node.id=a",
-                 *profile.thread_options()],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def await_port(self):
-        wait_until(lambda: self.process.poll() is not None or self.case.listens(),
-                   "the listeners", self.text)
-        assert self.process.poll() is None, self.text()
 
 
 @pytest.fixture(scope="module")

@@ -18,10 +18,11 @@ import socket
 import ssl
 import subprocess
 
-from support import wire
+from support import profile, wire
 from support.certificates import Authority, openssl
 from support.client import TIMEOUT_S, Client
-from support.paths import LIBRARIES, ROOT, TOOLS, UNPACKED
+from support.daemon import Daemon
+from support.paths import DAEMON, LIBRARIES, ROOT, TOOLS, UNPACKED
 from support.ports import free_port, is_listening
 from support.tls_client import context
 from support.wait import wait_until
@@ -66,6 +67,27 @@ class Pki:
         self.machines["stranger"] = Authority(directory / "others").issue("press1")
         root.revoke(self.machines["revoked"])
         shutil.copy(root.crl(), directory / "crl.pem")
+
+
+class Moved(Daemon):
+    """Only the settings that the import has written."""
+
+    def __init__(self, conf, case):
+        self.conf, self.case = conf, case
+        super().__init__([])
+
+    def launch(self):
+        with self.log.open("ab") as log:
+            self.process = subprocess.Popen(
+                [DAEMON, f"--config={self.conf}", f"--data.dir={self.directory / 'data'}",
+                 f"--admin.socket={self.directory / 'admin.sock'}", "--admin.http=", "--node.id=a",
+                 *profile.thread_options()],
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def await_port(self):
+        wait_until(lambda: self.process.poll() is not None or self.case.listens(),
+                   "the listeners", self.text)
+        assert self.process.poll() is None, self.text()
 
 
 class Case:
