@@ -44,8 +44,8 @@ std::vector<std::string> delivery_defaults(const MosquittoSettings& given, const
   if_absent("allow_duplicate_messages",
             "a client with subscriptions that overlap gets a message once, not once for each.");
   if_absent("max_topic_alias",
-            "not every MQTT 5 client is offered topic aliases, because they break Paho Java at a "
-            "failover. The listener parameter offer_topic_aliases restores them.");
+            "clients with a persistent session are not offered topic aliases, which break Paho "
+            "Java at a failover. See the listener parameter offer_topic_aliases.");
   if_absent("max_topic_alias_broker",
             "the broker sends whole topics, like Mosquitto 2.0. For the default of 2.1, add "
             "send_topic_aliases=10 to the listener.");

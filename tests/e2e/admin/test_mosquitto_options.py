@@ -4,6 +4,7 @@ long/test_mosquitto_every_option.py runs all cases of the comparison.
 """
 
 import re
+import runpy
 
 import pytest
 
@@ -11,7 +12,8 @@ from support import mosquitto_probes as probes
 from support import wire
 from support.ctl import Ctl
 from support.mosquitto_conf import DATA, Pki
-from support.mosquitto_options import CASES, OPEN, PAGE, Setup, compare, results
+from support.mosquitto_options import CASES, OPEN, Setup, compare, results
+from support.paths import ROOT
 
 pytestmark = [pytest.mark.once, pytest.mark.xdist_group("mosquitto-options")]
 
@@ -32,9 +34,12 @@ def test_each_kept_option_has_a_case():
     # test_mosquitto_confs.py compares the plugins.
     confs = "".join(path.read_text() for path in DATA.glob("*/mosquitto.conf"))
     plugins = re.findall(r"^\S*plugin\S*", re.sub(r"_opt_\w+", "_opt_*", confs), re.MULTILINE)
-    kept = {option for option, result in results(PAGE.partition("## Bridges")[0]).items()
-            if result.startswith("Kept")}
-    assert kept - {*CASES, *plugins} == set()
+    shapes = runpy.run_path(ROOT / "tests/e2e/long/test_bridge_options.py")["OPTIONS"]
+    bridges = re.findall(r"\w+", " ".join(shapes))
+    # Clients cannot see the first, and Debian's Mosquitto lacks the others. They have unit tests.
+    exempt = ("log_type", "bridge_session_expiry_interval", "bridge_tls_use_os_certs")
+    kept = {option for option, result in results().items() if result.startswith("Kept")}
+    assert kept - {*CASES, *plugins, *bridges} == set(exempt)
 
 
 def test_each_refused_option_is_reported(tmp_path, pki):

@@ -26,9 +26,9 @@ NEWER = os.environ.get("MOSQUITTO_2_1")
 PAGE = (ROOT / "docs/reference/mosquitto.md").read_text()
 
 
-def results(text=PAGE):
+def results():
     """Returns the documented result of each option, such as "Kept"."""
-    return dict(re.findall(r"^\| `(\S+)` \| (Kept|Kept with a note|Refused|Not needed) \|", text,
+    return dict(re.findall(r"^\| `(\S+)` \| (Kept|Kept with a note|Refused|Not needed) \|", PAGE,
                            re.MULTILINE))
 
 
@@ -94,7 +94,8 @@ CASES = {
     "max_topic_alias": OptionCase(OPEN + "max_topic_alias 3", probes.aliases),
     "message_size_limit": OptionCase(OPEN + "message_size_limit 1024", probes.payload_sizes,
                                      {"answer in 5": "0x83", "will in 3": "without its will"}),
-    "mount_point": OptionCase(OPEN + "mount_point hall/", probes.mounted),
+    "mount_point": OptionCase(OPEN + "mount_point hall/", probes.mounted,
+                              {"inside": "topics without the prefix"}),
     "password_file": OptionCase(OPEN + USERS, probes.logins, WRONG),
     "per_listener_settings": OptionCase("per_listener_settings true;" + OPEN, probes.logins),
     "persistence": STORED,
@@ -111,6 +112,7 @@ CASES = {
     "require_certificate": OptionCase(MUTUAL, probes.certificates),
     "retain_available": OptionCase(OPEN + "retain_available false",
                                    probes.limit("retain_available", retain=True), STAYS),
+    "set_tcp_nodelay": OptionCase(OPEN + "set_tcp_nodelay true", probes.segments),
     "socket_domain": OptionCase("listener {port}; socket_domain ipv6", probes.addresses),
     "sys_interval": OptionCase(OPEN + "sys_interval 1", probes.statistics),
     "tls_version": OptionCase(TLS + "tls_version tlsv1.3", TLS_12),
@@ -165,10 +167,10 @@ class Setup(contextlib.ExitStack):
             shutil.copy(pki.trusted.pem, directory / "ca")
             openssl("rehash", directory / "ca")
         lines = conf.format(port=self.port, dir=directory, pki=pki.directory).split(";")
+        lines = [line.strip() for line in lines if line.split()[:1] != [without]]
         lines += [f"listener {self.spare} 127.0.0.1", f"user {getpass.getuser()}"]
         self.conf = directory / "mosquitto.conf"
-        self.conf.write_text("".join(f"{line.strip()}\n" for line in lines
-                                     if line.split()[:1] != [without]))
+        self.conf.write_text("\n".join(lines) + "\n")
 
     def listens(self):
         return is_listening(self.spare)

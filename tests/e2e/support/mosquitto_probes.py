@@ -59,15 +59,24 @@ def drain(client):
     fence, messages = unique("fence/"), []
     client.send(wire.subscribe([(fence, 0)], 9, None, client.version))
     while True:  # Acknowledgements release more messages, so repeat until a round is empty.
-        client.send(wire.publish(fence, version=client.version))
-        batch = until(client, fence)
+        # Mosquitto would drop a fence that is sent while the queue is full.
+        batch = before_pong(client) or before_fence(client, fence)
         if not batch:
             return messages
         messages += batch
         client.send(b"".join(wire.ack(wire.PUBACK, each.packet_id) for each in batch if each.qos))
 
 
-def until(client, fence):
+def before_pong(client):
+    client.send(wire.pingreq())
+    packets = []
+    while (packet := client.receive()).type != wire.PINGRESP:
+        packets.append(packet)
+    return [packet for packet in packets if packet.type == wire.PUBLISH]
+
+
+def before_fence(client, fence):
+    client.send(wire.publish(fence, version=client.version))
     packets = []
     while (packet := client.receive()).topic != fence:
         packets.append(packet)
@@ -146,12 +155,7 @@ def window(setup):
             reader.subscribe(("t", 1))
             for _ in range(30):
                 writer.publish("t", b"x", 1)
-            count = 0
-            for _ in range(2):  # The first PINGRESP may overtake messages.
-                reader.send(wire.pingreq())
-                while reader.receive().type == wire.PUBLISH:
-                    count += 1
-            return count
+            return len(before_pong(reader) + before_pong(reader))  # The first may overtake.
     return {"3": unacknowledged(V311), "5": unacknowledged(V5),
             "asks for more": unacknowledged(V5, props={"receive_max": 25})}
 
@@ -232,6 +236,21 @@ def mounted(setup):
         return {"inside": seen, "outside": [outside.take().topic for _ in range(2)]}
 
 
+def segments(setup):
+    def received(client):
+        info = client.socket.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 160)
+        return struct.unpack_from("I", info, 152)[0]  # tcpi_data_segs_in
+
+    with connected(setup.port) as client:
+        for topic in "abcde":
+            client.publish(topic, b"x", 1, retain=True)
+        before = received(client)
+        client.subscribe("+")
+        for _ in "abcde":
+            client.take()
+        return {"one for each packet": received(client) - before >= 6}
+
+
 def aliases(setup):
     with connected(setup.port) as client:
         return {"announced": connack(setup).props.get("topic_alias_max"),
@@ -292,6 +311,9 @@ def cipher(version):
 
 
 def shared_keys(setup):
-    return {key: tls_pub(setup.port, "--psk-identity", "ann", "--psk", key, "--tls-version",
-                         "tlsv1.2", "--ciphers", "PSK", "-t", "t", "-n", "-q", 1).returncode == 0
-            for key in (PSK, "cd" * 16)}
+    with connected(setup.spare) as reader:
+        reader.subscribe("t")
+        for key in (PSK, "cd" * 16):
+            tls_pub(setup.port, "--psk-identity", "ann", "--psk", key, "--tls-version", "tlsv1.2",
+                    "--ciphers", "PSK", "-t", "t", "-m", key, "-q", 1)
+        return {"accepted": [message.payload for message in drain(reader)]}
