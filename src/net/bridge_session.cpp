@@ -64,27 +64,15 @@ std::string count_without_line(const Outgoing& queue, const BridgeLineIndex& nex
 void add_losses(std::vector<std::string>& lines, const State& state, const BridgeSettings& before,
                 const BridgeSettings& next) {
   const BridgeLineIndex outgoing(next.topics, BridgeDirection::out);
-  const BridgeLineIndex incoming(next.topics, BridgeDirection::in);
-  bool less_goes_out = false;
-  for (const BridgeTopic& old : before.topics) {
-    less_goes_out |= goes_out(old) && !outgoing.covers(old.local_prefix + old.filter);
-    if (comes_in(old) && !incoming.covers(old.remote_prefix + old.filter))
-      lines.push_back(
-          fmt::format("! Messages to '{}{}' that wait at the other site are dropped, unless "
-                      "another line takes them.",
-                      old.remote_prefix, old.filter));
-  }
+  const bool less_goes_out = std::ranges::any_of(before.topics, [&](const BridgeTopic& old) {
+    return goes_out(old) && !outgoing.covers(old.local_prefix + old.filter);
+  });
   const Session* const session = state.find_session(client_of(next));
   if (less_goes_out && session != nullptr)
     if (const std::string count = count_without_line(session->outgoing, outgoing); !count.empty())
       lines.push_back(fmt::format(
           "! No line carries {} of the waiting messages. They are kept for 'bridge retry'.",
           count));
-  if (before.client_id != next.client_id)
-    lines.push_back(fmt::format(
-        "! Messages that wait at the other site for '{}' will not arrive, and that session "
-        "stays there until it expires.",
-        before.client_id));
 }
 
 // Publishes the local state "0" for a bridge that has no will to do so, such as a new one.

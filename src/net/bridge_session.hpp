@@ -19,7 +19,7 @@ std::vector<BridgeSettings> bridges_in_force(const State& state, const std::stri
 // Reports a problem for each bridge that is not in force because its settings cannot be parsed.
 void note_invalid_bridges(BrokerContext& context, Instant now);
 
-// Returns lines for the operator about the messages that set_bridges() would lose or leave waiting.
+// Returns lines for the operator about the messages that set_bridges() would leave waiting here.
 std::vector<std::string> bridge_losses(const BrokerContext& context,
                                        const std::vector<BridgeSettings>& wanted);
 // Makes `wanted` the active bridges, and returns their bridge_losses(). Other bridges are removed,

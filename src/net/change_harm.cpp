@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "bridge/bridge_topics.hpp"
 #include "config/options/options.hpp"
 #include "topic/name.hpp"
 
@@ -41,6 +42,25 @@ bool may_drop_more(const Config& before, const Config& after) {
                             &QueueFullRule::policy) > 0;
 }
 
+// Returns a sentence if the bridge would abandon messages that wait for it at the other site, or
+// else "". Only the other site could count them.
+std::string remote_harm(const BridgeSettings& before, const BridgeSettings& next) {
+  if (before.clean_session) return {};
+  const bool keeps_session = next.client_id == before.client_id && !next.clean_session;
+  const BridgeLineIndex incoming(next.topics, BridgeDirection::in);
+  std::vector<std::string> filters;
+  for (const BridgeTopic& line : before.topics)
+    if (std::string filter = line.remote_prefix + line.filter;
+        comes_in(line) && !(keeps_session && incoming.covers(filter)))
+      filters.push_back(std::move(filter));
+  if (filters.empty()) return {};
+  return fmt::format(
+      "The bridge '{}' abandons any messages to '{}'{} that wait at the other site for '{}'.",
+      before.name, filters.front(),
+      filters.size() > 1 ? " and " + plural(filters.size() - 1, "more filter") : "",
+      before.client_id);
+}
+
 }  // namespace
 
 ChangeHarm::ChangeHarm(const Config& before, const Config& after,
@@ -49,10 +69,10 @@ ChangeHarm::ChangeHarm(const Config& before, const Config& after,
     : before_(before.limits),
       after_(after.limits),
       drops_more_(may_drop_more(before, after)),
+      cluster_(after.cluster_id),
       deleted_users_(std::move(deleted_users)) {
   if (bridges)
-    for (const BridgeSettings& bridge : *bridges)
-      bridges_[bridge.name] = {bridge.name, "", bridge.queue_messages, bridge.queue_bytes};
+    for (const BridgeSettings& bridge : *bridges) bridges_[bridge.name] = bridge;
   is_done_ = !lowers_a_storage_limit(before_, after_) && !drops_more_ && bridges_.empty() &&
              deleted_users_.empty();
 }
@@ -72,12 +92,27 @@ void ChangeHarm::count_page(const State& state) {
     if (deleted_users_.contains(session->user_name)) discarded_.add(session->outgoing.size());
   }
   is_done_ = end == state.session_slots();
-  if (is_done_) describe(state);
+  if (!is_done_) return;
+  describe(state);
+  for (const auto& [name, stored] : state.bridges())
+    if (bridges_.contains(name) && bridges_.at(name).text != stored.settings)
+      replaced_bridges_.push_back(stored.settings);
 }
 
 std::vector<std::string> ChangeHarm::count_all(const State& state) {
   while (!is_done_) count_page(state);
-  return sentences_;
+  return sentences();
+}
+
+std::vector<std::string> ChangeHarm::sentences() const {
+  std::vector<std::string> all = sentences_;
+  for (const std::string& text : replaced_bridges_) {
+    const auto parsed = parse_bridges(text, "", cluster_);
+    if (!parsed || parsed->empty()) continue;  // Such a bridge does not run.
+    std::string harm = remote_harm(parsed->front(), bridges_.at(parsed->front().name));
+    if (!harm.empty()) all.push_back(std::move(harm));
+  }
+  return all;
 }
 
 // A limit in bytes is converted with the average size of the messages, so that no queue is read.
@@ -87,7 +122,12 @@ void ChangeHarm::count_queue(const State& state, const Session& session) {
   if (count == 0) return;
   const BridgeSet* bridge = state.bridge_of(session);
   const QueueLimits old = queue_limits(before_, session, bridge);
-  if (bridge != nullptr && bridges_.contains(bridge->name)) bridge = &bridges_.at(bridge->name);
+  BridgeSet changed{};
+  if (bridge != nullptr && bridges_.contains(bridge->name)) {
+    changed.queue_messages = bridges_.at(bridge->name).queue_messages;
+    changed.queue_bytes = bridges_.at(bridge->name).queue_bytes;
+    bridge = &changed;
+  }
   const QueueLimits next = queue_limits(after_, session, bridge);
   std::uint64_t kept = count;
   if (count > next.messages && (drops_more_ || next.messages < old.messages)) kept = next.messages;

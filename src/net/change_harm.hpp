@@ -32,8 +32,9 @@ class ChangeHarm {
   void count_page(const State& state);
   // Counts all remaining pages, and returns sentences().
   std::vector<std::string> count_all(const State& state);
-  // Returns a sentence for each kind of harm, once the count is done.
-  [[nodiscard]] const std::vector<std::string>& sentences() const { return sentences_; }
+  // Returns a sentence for each kind of harm, once the count is done. Any thread; parses the old
+  // settings of the bridges that change.
+  [[nodiscard]] std::vector<std::string> sentences() const;
 
  private:
   struct Tally {
@@ -49,8 +50,10 @@ class ChangeHarm {
 
   LimitsConfig before_;
   LimitsConfig after_;
-  bool drops_more_;                           // Whether more topics may get the policy drop_oldest.
-  std::map<std::string, BridgeSet> bridges_;  // The new queue limits of the bridges, by name.
+  bool drops_more_;  // Whether more topics may get the policy drop_oldest.
+  std::string cluster_;
+  std::map<std::string, BridgeSettings> bridges_;  // The new settings, by name.
+  std::vector<std::string> replaced_bridges_;      // The stored texts that these settings replace.
   std::set<std::string> deleted_users_;
   bool is_done_ = false;
   std::size_t next_session_ = 1;

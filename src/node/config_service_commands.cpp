@@ -269,11 +269,12 @@ Result<ConfigRows> ConfigService::change(const View& view, ConfigEdits edits,
   const bool differs = !proposal->edits.empty();
   Lines lines = proposal->setting_lines;
   lines.insert(lines.end(), proposal->file_lines.begin(), proposal->file_lines.end());
-  // A standby has checked its own edits.
-  auto harm = node_of_author(author).empty() ? count_harm(view, *proposal) : Lines();
+  auto harm = count_harm(view, *proposal);
   if (!harm) return unchanged(harm.error());
   harm->insert(harm->end(), edits.harm.begin(), edits.harm.end());
-  if (auto confirmed = check_confirmed(*harm, arguments); !confirmed)
+  // A standby asks for the confirmation of its own edits, so their harm is only logged here.
+  if (auto confirmed = check_confirmed(*harm, arguments);
+      !confirmed && node_of_author(author).empty())
     return tl::unexpected(std::move(confirmed.error()));
   for (const std::string& sentence : *harm) lines.push_back(harm_line(sentence));
   Outcome outcome{

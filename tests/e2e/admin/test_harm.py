@@ -147,3 +147,26 @@ def test_a_new_zero_is_refused_and_a_stored_one_keeps_its_meaning(daemon, tmp_pa
     ctl.text("config", "reload")
     assert {value_of(broker, key) for key in AMBIGUOUS} == {"none"}
     assert "Write 'unlimited'" in refusal(tmp_path, f"--{AMBIGUOUS[0]}=0")
+
+
+def test_a_bridge_abandons_no_remote_messages_without_force(daemon, tmp_path):
+    head, file = f"[west]\naddress = mqtt://127.0.0.1:{free_port()}\n", tmp_path / "bridges"
+    line, harm = "topic = t/# in 1\n", "any messages to 't/#' that wait at the other site"
+    file.write_text(head + line)
+    broker = daemon(f"--bridge.file={file}")
+    ctl = ctl_of(broker)
+    for text in ("topic = t/# out 1\n", "topic = t/1 in 1\n", 'topic = t/# in 1 "" far/\n',
+                 line + "client_id = new\n", line + "clean_session = true\n"):
+        file.write_text(head + text)
+        for words in (("config", "reload"), ("bridge", "apply", str(file)),
+                      ("bridge", "set", f"--text={head}{text}")):
+            assert harm in ctl.refused(*words)
+    broker.restart()
+    assert "clean_session" not in ctl.text("bridge", "settings")
+    for text in (line + "client_id = tandemq.west\n", 'topic = # in 2 near/ t/\n',
+                 "topic = # both 1\n"):
+        ctl.text("bridge", "set", f"--text={head}{text}")
+    broker.stop()
+    assert "to '#'" in ctl.refused("config", "rollback", "1", f"--data-dir={broker.directory}/data")
+    broker.start()
+    force(ctl, "to '#'", "config", "rollback", "1")

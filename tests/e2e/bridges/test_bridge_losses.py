@@ -100,7 +100,7 @@ def test_what_a_changed_file_loses_is_announced_and_counted(daemon, edge, tmp_pa
             here.publish(topic, "waits here", 1)
     said = apply(one, tmp_path, edge.port, "b out 1", more=("client_id = new",), words=("--dry-run",))
     assert "No line carries 2 of" in said and "to 'c' that wait" in said and "for 'tandemq.west'" in said
-    assert "No line carries 2 of" in apply(one, tmp_path, edge.port, "b out 1")
+    assert "No line carries 2 of" in apply(one, tmp_path, edge.port, "b out 1", words=("--force",))
     act(one, "resume")
     wait_until(lambda: bridge_of(one)["queued"] == 0, "the drop")
     wait_until(lambda: "not_bridged" in str(one.ask_rows("drops")), "its reason")
