@@ -27,10 +27,22 @@ PartedText request_of(std::string_view command, const Json& arguments, const Adm
   return split_into_parts(fmt::format("{}\n{}", json_text(head), json_text(arguments)));
 }
 
+// A primary of an earlier version asks for no confirmation, and so does not know "force".
+bool is_force_unknown(const Error& error, const Json& arguments) {
+  return error.text.ends_with("has no argument 'force'.") && arguments.contains("force");
+}
+
+Json without_force(Json arguments) {
+  arguments.erase("force");
+  return arguments;
+}
+
 Result<Json> forward_for_record(CommandForwarder& forwarder, std::string_view command,
                                 const Json& arguments, const AdminCall& caller) {
   Result<Json> page =
       CommandForwarder::Stream(forwarder).fetch(request_of(command, arguments, caller));
+  if (!page && is_force_unknown(page.error(), arguments))
+    return forward_for_record(forwarder, command, without_force(arguments), caller);
   if (!page) return page;
   return std::move((*page)["record"]);
 }
@@ -38,8 +50,10 @@ Result<Json> forward_for_record(CommandForwarder& forwarder, std::string_view co
 Result<RowSource> forward_for_rows(CommandForwarder& forwarder, std::string_view command,
                                    const Json& arguments, const AdminCall& caller) {
   const auto stream = std::make_shared<CommandForwarder::Stream>(forwarder);
-  if (const auto begun = stream->fetch(request_of(command, arguments, caller)); !begun)
-    return tl::unexpected(begun.error());
+  const Result<Json> begun = stream->fetch(request_of(command, arguments, caller));
+  if (!begun && is_force_unknown(begun.error(), arguments))
+    return forward_for_rows(forwarder, command, without_force(arguments), caller);
+  if (!begun) return tl::unexpected(begun.error());
   return RowSource([stream](std::vector<Json>& rows) {
     Result<Json> page = stream->fetch();
     if (!page) {
