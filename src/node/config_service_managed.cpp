@@ -1,5 +1,6 @@
 // ConfigService: applies the files that config.managed lists. Each group of files becomes a version
 // of its own, so that a mistake in the ACL does not hold back the removal of a user.
+#include "admin/commands/harm.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "node/config_service.hpp"
@@ -38,6 +39,9 @@ void ConfigService::poll_managed(Milliseconds delay) {
 
 void ConfigService::reload_managed(bool force, Lines lines, Done<Lines> done) {
   if (configuration_.in_force.local->config.managed.empty()) return done(std::move(lines));
+  // The refusal that asked to confirm this harm did not mention the managed files.
+  const auto is_harm = [](const std::string& line) { return line.starts_with(kHarmPrefix); };
+  if (std::ranges::any_of(lines, is_harm)) force = false;
   const auto job = [this, force, earlier = std::move(lines)](const View& view) -> Result<Lines> {
     ManagedRound round{.is_reload = true, .force = force, .lines = earlier};
     check_managed_files(view.in_force.local->config, view.history.stamp(), round);

@@ -170,3 +170,30 @@ def test_a_bridge_abandons_no_remote_messages_without_force(daemon, tmp_path):
     assert "to '#'" in ctl.refused("config", "rollback", "1", f"--data-dir={broker.directory}/data")
     broker.start()
     force(ctl, "to '#'", "config", "rollback", "1")
+
+
+def test_force_confirms_only_what_the_refusal_has_shown(daemon, tmp_path):
+    conf, rules, bridges = tmp_path / "conf", tmp_path / "acl", tmp_path / "bridges"
+    rules.write_text("pattern readwrite #\n")
+    bridges.write_text(f"[west]\naddress = mqtt://127.0.0.1:{free_port()}\ntopic = far in 1\n")
+    broker = daemon(configured(conf), f"--auth.acl_file={rules}", f"--bridge.file={bridges}",
+                    "--config.managed=bridges")
+    ctl = ctl_of(broker)
+    fill(broker)
+    assert broker.ask("acl set", rules="pattern readwrite t/#\n")
+    rules.write_text("pattern readwrite +/#\n")
+    configured(conf, f"{QUEUE_LIMIT} = 20\n")
+    refused = ctl.refused("config", "reload")
+    assert "has changed too" in refused and "10 queued messages" in refused
+    ctl.text("config", "reload", "--force")
+
+    ctl.text("config", "unset", "auth.acl_file")
+    (tmp_path / "next").write_text(bridges.read_text() + "client_id = new\n")
+    (tmp_path / "next").replace(bridges)
+    configured(conf, f"{QUEUE_LIMIT} = 10\n")
+    assert "abandons" not in ctl.refused("config", "reload")
+    assert "abandons" in ctl.refused("config", "reload", "--force")
+    assert value_of(broker, QUEUE_LIMIT) == "10"
+    assert not broker.ask("config items", name="acl")["set"]
+    assert "client_id" not in ctl.text("bridge", "settings")
+    assert "+ client_id = new" in ctl.text("config", "reload", "--force")
