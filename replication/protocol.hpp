@@ -261,6 +261,7 @@ struct Report {
     diverged,  // See admin/diverged_service.hpp.
     ports,     // See pair/port_report.hpp.
     expiries,  // See node/expiry_watch.hpp.
+    networks,  // See ConsoleLogins::known_networks().
   };
   static constexpr std::size_t kBytesMax = 4U << 20U;
   Kind kind{};

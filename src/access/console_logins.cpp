@@ -1,6 +1,8 @@
 #include "access/console_logins.hpp"
 
 #include "access/digest.hpp"
+#include "base/fmt.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -107,8 +109,7 @@ ConsoleLogins::Outcome<ConsoleLogins::PasswordCheck> ConsoleLogins::begin_passwo
   std::erase_if(known_networks_,
                 [&](const auto& entry) { return !accounts.people.contains(entry.first); });
   const auto known = known_networks_.find(key);
-  const bool is_known =
-      known != known_networks_.end() && std::ranges::count(known->second, attempt->network) > 0;
+  const bool is_known = known != known_networks_.end() && known->second.contains(attempt->network);
   auto name_attempt = name_throttle_.admit({(is_known ? "known " : "other ") + key, "", false},
                                            rules.throttle, wall);
   if (!name_attempt) {
@@ -120,11 +121,33 @@ ConsoleLogins::Outcome<ConsoleLogins::PasswordCheck> ConsoleLogins::begin_passwo
                        std::move(*attempt), std::move(*name_attempt)};
 }
 
-void ConsoleLogins::remember_network(const std::string& user, const std::string& network) {
-  std::deque<std::string>& networks = known_networks_[user];
-  std::erase(networks, network);
-  networks.push_back(network);
-  if (networks.size() > kKnownNetworksMax) networks.pop_front();
+// The time is coarse, because each change is written to the disks of both nodes.
+void ConsoleLogins::remember_network(const std::string& user, const std::string& network,
+                                     Instant wall) {
+  auto& networks = known_networks_[user];
+  Instant& used_at = networks.try_emplace(network, wall).first->second;
+  if (used_at + 1h <= wall) used_at = wall;
+  if (networks.size() > kKnownNetworksMax)
+    networks.erase(
+        std::ranges::min_element(networks, {}, [](const auto& entry) { return entry.second.ms; }));
+}
+
+std::string ConsoleLogins::known_networks() const {
+  std::string lines;
+  for (const auto& [user, networks] : known_networks_)
+    for (const auto& [network, used_at] : networks)
+      lines += fmt::format("{} {} {}\n", used_at.ms, network, user);
+  return lines;
+}
+
+void ConsoleLogins::add_known_networks(std::string_view lines, const Accounts* accounts) {
+  for (std::string_view line : split_lines(lines)) {
+    const auto used_ms = parse_number<std::int64_t>(take_until(line, ' '));
+    const std::string network(take_until(line, ' '));
+    const std::string user(line);
+    if (used_ms && !user.empty() && (accounts == nullptr || accounts->people.contains(user)))
+      remember_network(user, network, Instant{*used_ms});
+  }
 }
 
 // If the account has changed meanwhile, the session has its old stamp, and find() refuses it.
@@ -144,7 +167,7 @@ ConsoleLogins::Outcome<ConsoleLogins::Session> ConsoleLogins::end_password(
   throttle_.record_success(check.attempt);
   // Clearing the name's failures would show a guesser that the account exists.
   name_throttle_.withdraw(check.name_attempt);
-  remember_network(check.user, check.attempt.network);
+  remember_network(check.user, check.attempt.network, wall);
   return start_session(
       {{}, check.account.role, 0, 0, kSessionLength, random, check.user, check.account.stamp()},
       rules, wall);
@@ -178,7 +201,7 @@ ConsoleLogins::Outcome<ConsolePass> ConsoleLogins::find(std::string_view token,
   const auto found = accounts->people.find(pass->user);
   if (found == accounts->people.end() || found->second.stamp() != pass->account)
     return tl::unexpected(Refusal::expired);
-  remember_network(pass->user, network_of(address));
+  remember_network(pass->user, network_of(address), wall);
   return pass;
 }
 

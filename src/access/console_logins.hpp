@@ -14,7 +14,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -112,6 +111,10 @@ class ConsoleLogins {
   bool use(std::uint64_t number, Instant wall);
   // Returns the numbers of the used codes and ended sessions that have not expired.
   [[nodiscard]] std::vector<std::uint64_t> used(Instant wall) const;
+  // Returns a line "WALL_MS NETWORK ACCOUNT" for each network from which an account has been used.
+  [[nodiscard]] std::string known_networks() const;
+  // Merges such lines, and skips all others. `accounts` is null if they are not known.
+  void add_known_networks(std::string_view lines, const Accounts* accounts);
 
  private:
   using Numbers = std::set<std::uint64_t>;  // In the order of expiry; see pass_number().
@@ -123,7 +126,7 @@ class ConsoleLogins {
                             const Rules& rules, Instant wall);
   [[nodiscard]] Session start_session(ConsolePass pass, const Rules& rules, Instant wall) const;
   [[nodiscard]] Session sign_session(ConsolePass pass, const Rules& rules, Instant wall) const;
-  void remember_network(const std::string& user, const std::string& network);
+  void remember_network(const std::string& user, const std::string& network, Instant wall);
   [[nodiscard]] bool is_idle(const ConsolePass& pass, Instant wall) const;
 
   const std::vector<std::string> keys_;
@@ -133,7 +136,8 @@ class ConsoleLogins {
   std::map<std::uint64_t, Milliseconds> renewals_;  // The latest session_length, by pass number.
   LoginThrottle throttle_;
   LoginThrottle name_throttle_;  // Counts by account name in place of the network.
-  std::map<std::string, std::deque<std::string>> known_networks_;  // By account, the oldest first.
+  // The time of the last use, to within an hour, by account and network.
+  std::map<std::string, std::map<std::string, Instant>> known_networks_;
 };
 
 }  // namespace tandemq

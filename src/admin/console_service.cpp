@@ -121,20 +121,40 @@ Result<void> ConsoleService::open(std::uint16_t port) {
   logins_->end_before(Instant{leading_number<std::int64_t>(take_until(rest, '\n')).value_or(0)});
   for (const std::string_view line : split_lines(rest))
     logins_->use(parse_number<std::uint64_t>(line).value_or(0), clock_.wall());
+  logins_->add_known_networks(rest, nullptr);
   return is_new ? file_writer()() : Result<void>();
 }
 
-// The file has "SECRET ENDED_MS", and then a line for each number of ConsoleLogins::used().
+// The file has "SECRET ENDED_MS", a line for each number of ConsoleLogins::used(), and then the
+// known networks.
 std::function<Result<void>()> ConsoleService::file_writer() {
   std::string text = fmt::format("{} {}\n", own_secret_, logins_->ended_ms());
   for (const std::uint64_t number : logins_->used(clock_.wall()))
     text += fmt::format("{}\n", number);
+  text += logins_->known_networks();
   return [this, job = ++file_jobs_, path = config_.data_dir + kConsoleFile,
           content = std::move(text)]() -> Result<void> {
     const std::lock_guard lock(file_mutex_);
     if (job < file_written_) return {};
     return replace_file(path, content).map([&] { file_written_ = job; });
   };
+}
+
+void ConsoleService::save_in_background() {
+  const auto report = [this](const Result<void>& written) {
+    if (!written)
+      log_->warn("logouts and known addresses will not survive a restart: {}",
+                 written.error().text);
+  };
+  if (!file_worker_.run([report, write = file_writer()] { report(write()); }))
+    report(failure("no thread can be started"));
+}
+
+void ConsoleService::share_networks() {
+  const std::string networks = logins_->known_networks();
+  if (std::exchange(shared_networks_, networks) == networks) return;
+  save_in_background();
+  changed_();
 }
 
 const Accounts* ConsoleService::accounts() {
@@ -212,6 +232,7 @@ ConsoleCallbacks::SessionResult ConsoleService::check_password(const std::string
     auto session =
         logins_->end_password(check, matches, entropy_.take_number(), login_rules(), clock_.wall());
     if (!session) return tl::unexpected(refusal_of(session.error()));
+    share_networks();
     return session_of(session->pass, std::move(session->token));
   });
   if (result) result->version = begun->second;
@@ -274,12 +295,18 @@ std::vector<Report> ConsoleService::reports() const {
   writer.u64(logins_ ? static_cast<std::uint64_t>(logins_->ended_ms()) : 0);
   writer.varint(used.size());
   for (const std::uint64_t number : used) writer.varint(number);
-  return {{Report::Kind::console, bytes}, {Report::Kind::findings, findings_.own_report()}};
+  return {{Report::Kind::console, bytes},
+          {Report::Kind::findings, findings_.own_report()},
+          {Report::Kind::networks, logins_ ? logins_->known_networks() : ""}};
 }
 
 void ConsoleService::on_peer_report(const Report& theirs) {
   if (theirs.kind == Report::Kind::findings && !theirs.bytes.empty())
     findings_.set_peer_report(theirs.bytes);
+  if (theirs.kind == Report::Kind::networks && logins_) {
+    logins_->add_known_networks(theirs.bytes, accounts());
+    share_networks();
+  }
   if (theirs.kind != Report::Kind::console || !logins_) return;
   Reader reader(theirs.bytes);
   const auto ended_ms = static_cast<std::int64_t>(reader.u64());
@@ -291,11 +318,7 @@ void ConsoleService::on_peer_report(const Report& theirs) {
   news_fresh_until_ = std::chrono::steady_clock::now() + kPeerNewsLifetime;
   bool has_news = false;
   for (const std::uint64_t number : used) has_news = logins_->use(number, now) || has_news;
-  const auto report = [this](const Result<void>& written) {
-    if (!written) log_->warn("logouts will not survive a restart: {}", written.error().text);
-  };
-  if (has_news && !file_worker_.run([report, write = file_writer()] { report(write()); }))
-    report(failure("no thread can be started"));
+  if (has_news) save_in_background();
   // A peer's fast clock must not end future sessions. They end even if the write fails.
   static_cast<void>(end_sessions(Instant{std::min(ended_ms, now.ms)}));
 }

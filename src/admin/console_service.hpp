@@ -73,6 +73,9 @@ class ConsoleService {
   // Returns a job for any thread that writes the current state to data.dir/console, unless a later
   // job has done so.
   std::function<Result<void>()> file_writer();
+  void save_in_background();
+  // Saves the known networks, and has them sent to the peer, if they have changed.
+  void share_networks();
   // Returns the wall time since which this node knows every login code that the peer has used, or
   // never() if the peer is disconnected or its last update is too old.
   [[nodiscard]] Instant informed_since() const;
@@ -91,6 +94,7 @@ class ConsoleService {
   Entropy entropy_;
   std::string own_secret_;  // The secret in data.dir/console; unused in a pair.
   std::optional<ConsoleLogins> logins_;
+  std::string shared_networks_;  // The last text that share_networks() has seen.
   std::uint16_t port_ = 0;
   Findings findings_;
   std::optional<Accounts> accounts_;

@@ -237,3 +237,19 @@ TEST_CASE("a renewal postpones the idle timeout on both nodes, but not the end o
   REQUIRE(first.log_out(opened.pass.number, end - 1ms));
   CHECK_FALSE(first.find(session.token, nullptr, kBrowser, kIdleRules, end - 1ms));
 }
+
+TEST_CASE("both nodes agree on the newest networks of each account that exists") {
+  ConsoleLogins first = logins_of("pair");
+  ConsoleLogins second = logins_of("pair");
+  const Accounts accounts = with_anna();
+  std::string newest;
+  for (std::size_t host = 10; host < 50; ++host) {
+    const std::string line = std::to_string(host) + " 192.0.2." + std::to_string(host) + " anna\n";
+    (host % 2 == 0 ? first : second).add_known_networks(line, &accounts);
+    if (host >= 50 - ConsoleLogins::kKnownNetworksMax) newest += line;
+  }
+  first.add_known_networks(second.known_networks() + "77\n99 192.0.2.1 deleted\n", &accounts);
+  second.add_known_networks(first.known_networks(), &accounts);
+  CHECK(first.known_networks() == newest);
+  CHECK(second.known_networks() == newest);
+}

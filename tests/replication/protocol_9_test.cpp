@@ -36,6 +36,7 @@ TEST_CASE("reports have the frames that version 9 has for them") {
   expect_in_9({Report{console, logouts}}, "\x16\0"s + logouts);
   expect_in_9({Report{findings, "{}"}}, "\x18\2{}");
   CHECK(written_as_9({Report{crash, "c"}, Report{diverged, "d"}, Report{ports, "p"}}).empty());
+  CHECK(written_as_9({Report{networks, "n"}}).empty());
   CHECK((Protocol9::read("\x15\1p\1v") ==
          std::vector<Frame>{Report{problems, "p"}, Report{visits, "v"}}));
 }

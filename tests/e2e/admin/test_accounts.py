@@ -241,3 +241,27 @@ def test_a_viewers_password_changes_neither_defeat_a_save_nor_fill_the_history(p
     assert "vera" in ctl.text("config", "changes", str(version + 3))
     assert "vera" not in ctl.text("config", "changes", str(version + 4))
     assert "'7' to '5'" in ctl.text("config", "rollback", str(version + 1))
+
+
+def test_a_guesser_keeps_no_admin_out_after_a_failover_or_a_restart(pair):
+    strangers = (f"127.0.1.{host}" for host in range(1, 255))
+
+    def guess():
+        line = http.client.HTTPConnection("127.0.0.1", http_port(second), TIMEOUT_S,
+                                          (next(strangers), 0))
+        line.request("POST", "/v1/login", json.dumps({"user": "anna", "password": "a guess"}))
+        return line.getresponse().status
+
+    both = pair(ANY_PORT, "--auth.max_failures=1")
+    both.await_sync()
+    second = both.standby
+    add_account(both.primary, "anna")
+    both.await_equal()
+    logged_in(both.primary, "anna")
+    file = second.data("console")
+    both.until(lambda: file.exists() and "anna" in file.read_text(), "the address on the standby")
+    both.kill()
+    for event in (lambda: both.promote(second), second.restart):
+        event()
+        both.until(lambda: guess() == 429, "the name to be throttled")
+        logged_in(second, "anna")
