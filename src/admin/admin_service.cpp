@@ -22,6 +22,8 @@
 #include <string_view>
 #include <utility>
 
+#include <unistd.h>
+
 namespace tandemq {
 namespace {
 
@@ -53,6 +55,28 @@ class RoutineReads {
   std::mutex mutex_;  // Guards the members below.
   std::set<std::string> seen_;
   Instant period_ends_at_;
+};
+
+// Returns true for a pull that follows an audited change and keeps all edits, if the caller could
+// read the broker's files anyway.
+bool is_automatic_pull(const AdminCall& call) {
+  return call.command == "config outdated" && !call.arguments.value("discard", false) &&
+         call.peer && (call.peer->uid == 0 || call.peer->uid == ::geteuid());
+}
+
+// The link of a download has no session. Only one link is valid at a time, so its use is attributed
+// to the caller of the last `backup download` that succeeded. Any thread.
+class DownloadOwner {
+ public:
+  void attribute(AdminCall& call) {
+    const std::lock_guard lock(mutex_);
+    if (call.command == "backup download" && call.error.empty()) user_ = call.user;
+    if (call.command == "download") call.user = user_;
+  }
+
+ private:
+  std::mutex mutex_;  // Guards `user_`.
+  std::string user_;
 };
 
 // Runs `admin set` for an account whose own password has just been checked, here or on the primary.
@@ -111,9 +135,11 @@ Result<void> AdminService::start() {
   context_.emplace(
       AdminContext{parts_, *streams_, console_, diverged_, config_.data_dir, config_.node_id});
   CommandHandlers handlers = make_command_handlers(*context_);
-  CallReport report_call = [this, reads = std::make_shared<RoutineReads>()](AdminCall&& call) {
+  CallReport report_call = [this, reads = std::make_shared<RoutineReads>(),
+                            owner = std::make_shared<DownloadOwner>()](AdminCall&& call) {
     call.at = parts_.clock.now();
-    if (!reads->is_repeat(call)) audit_log_.put(std::move(call));
+    owner->attribute(call);
+    if (!is_automatic_pull(call) && !reads->is_repeat(call)) audit_log_.put(std::move(call));
   };
   if (parts_.pair != nullptr) {
     parts_.pair->forwarded().start(forwarded_command_handler(handlers, report_call));

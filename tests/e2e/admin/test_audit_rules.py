@@ -160,3 +160,17 @@ def test_an_unwritable_trail_is_a_problem_and_changes_go_to_the_log(daemon, tmp_
     path.unlink()
     wait_until(lambda: not one.problem("audit_failed"), "the end of the problem", one.text)
     assert json.loads(path.read_text().splitlines()[0])["lost"] > 0
+
+
+def test_neither_a_viewers_refusals_nor_automatic_pulls_fill_the_trail(daemon):
+    one = daemon(ANY_PORT)
+    viewer, admin, ctl = linked_browser(one, "--read-only"), linked_browser(one), ctl_of(one)
+    for number in range(10):
+        assert viewer.call("retained delete", filter=f"t/{number}")[0] == 403
+        assert admin.call("retained delete", filter="#")[0] == 200
+    ctl.text("config", "pull", "--keep-edits")
+    ctl.text("config", "pull")  # This one may discard edits.
+    assert leaks(one) == []
+    counts = {"role=viewer": 1, "role=admin": 10, "config outdated": 1}
+    lines = [line for line in trail(one) if "command=login" not in line]
+    assert {part: sum(part in line for line in lines) for part in counts} == counts

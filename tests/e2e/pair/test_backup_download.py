@@ -42,12 +42,12 @@ def test_a_download_needs_the_password_works_once_and_restores(daemon, tmp_path)
     assert restored["messages"] == 1
     wait_until(lambda: not any((one.directory / "data/backup.tmp").iterdir()), "the copy to go")
 
-    def is_audited():
-        return any(all(part in line for part in ('"backup download"', '"anna"', '"ok"'))
+    def is_audited(subject):
+        return any(all(part in line for part in (subject, '"anna"', '"ok"'))
                    for line in (tmp_path / "audit").read_text().splitlines())
 
-    wait_until(is_audited, "the audit line")
-    wait_until(lambda: offer["file"] in (tmp_path / "audit").read_text(), "the download's line")
+    wait_until(lambda: is_audited('"backup download"'), "the audit line")
+    wait_until(lambda: is_audited(offer["file"]), "the download's line")
     assert offer["url"].rpartition("/")[2] not in (tmp_path / "audit").read_text()
     assert PASSWORD not in (tmp_path / "audit").read_text()
 
