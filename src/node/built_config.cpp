@@ -10,6 +10,7 @@
 #include "config/text_files.hpp"
 #include "config/tls/tls_chain.hpp"
 #include "net/access_loader.hpp"
+#include "node/first_users.hpp"
 #include "settings/item_diff.hpp"
 #include "settings/managed_items.hpp"
 
@@ -141,6 +142,9 @@ LocalConfigRef read_local_config(Config config, bool skips_large) {
   for (LocalCopy& copy : local.copies) {
     copy.is_variable = is_set_by_variable(local.config, copy.name);
     copy.is_managed = !owner_note(local.config, copy.name).empty() && !copy.is_variable;
+    if (copy.name == kPasswordItem && manages_plain_users(local.config))
+      if (const auto users = read_first_users(local.config, ""); !users)
+        copy.error = users.error().text;
   }
   return std::make_shared<const LocalConfig>(std::move(local));
 }

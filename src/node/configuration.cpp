@@ -71,15 +71,17 @@ Result<void> Configuration::prepare_first_users(const Config& config, std::strin
                                                 const ConfigHistory& history, Logger& log) {
   const std::string sources = first_users_sources(config, users);
   if (sources.empty()) return {};
-  if (history.newest() != nullptr) {
-    if (!manages_plain_users(config))
-      log.info(
-          "the users in {} are ignored, because the log already has a configuration; change users "
-          "with 'tandemqctl passwd set'",
-          sources);
+  const bool has_version = history.newest() != nullptr;
+  if (has_version && !manages_plain_users(config)) {
+    log.info(
+        "the users in {} are ignored, because the log already has a configuration; change users "
+        "with 'tandemqctl passwd set'",
+        sources);
     return {};
   }
+  if (has_version && (node_.is_follower || history.content(kPasswordItem))) return {};
   const auto plain = read_first_users(config, users);
+  if (!plain && has_version) return {};  // review() reports the file, which then denies.
   if (!plain) return tl::unexpected(plain.error());
   log.info("hashing the passwords of {} in {}", plural(plain->size(), "user"), sources);
   return managed.hash_users(*plain, SIZE_MAX).map([this](std::optional<std::string> text) {
@@ -151,6 +153,12 @@ std::vector<LocalCopy> Configuration::review(const LocalConfig& local,
   const std::lock_guard lock(mutex_);
   copies_.review(reviewed, history, node_);
   for (LocalCopy& copy : reviewed) {
+    // A managed users.file that was never accepted must not wait for its first poll.
+    if (copy.name == kPasswordItem && copy.is_managed && copy.state == LocalCopy::State::current &&
+        !copy.content && first_users_ && !node_.is_follower) {
+      copy.content = first_users_;
+      copy.state = LocalCopy::State::edited;
+    }
     const bool is_new =
         copy.state == LocalCopy::State::edited || copy.state == LocalCopy::State::conflict;
     if (!is_new || std::ranges::count(local.config.zero_keys, copy.name) == 0) continue;

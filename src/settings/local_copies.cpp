@@ -283,8 +283,8 @@ CopyState LocalCopies::review(const LocalCopy& copy, const std::string& name,
                               const ConfigHistory& history, const ReviewingNode& node) {
   const StoredItem* const item = history.item(name);
   // Users and rules that were never accepted are applied, or deny, before a client connects.
-  if (copy.is_managed && !copy.path.empty() && !node.is_follower && item != nullptr &&
-      item->hash.empty() && is_users_or_rules(kind_of_item(name)))
+  if (copy.is_managed && (copy.content || !copy.error.empty()) && !node.is_follower &&
+      item != nullptr && item->hash.empty() && is_users_or_rules(kind_of_item(name)))
     return copy.content ? CopyState::edited : CopyState::unreadable;
   if (!copy.error.empty())
     return copy.is_managed && item != nullptr ? CopyState::managed : CopyState::unreadable;

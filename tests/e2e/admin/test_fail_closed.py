@@ -262,3 +262,20 @@ def test_an_old_export_brings_back_no_authority_and_no_revocation_list(daemon, t
             "-out", old / f"{port}.crl")
     done = ctl.run("config", "apply", old)
     assert b"unchanged" in done.stdout and done.stderr.count(b"has since been replaced") == 2, done
+
+
+@pytest.mark.parametrize("text, allowed", [
+    ("nonsense\n", {None}), (None, {None}), ("carl:secret\n", {None, "carl"})])
+def test_a_new_managed_users_file_applies_or_denies_at_the_start(daemon, tmp_path, text, allowed):
+    one, file = daemon(configure(tmp_path, "true")), tmp_path / "users"
+    configure(tmp_path, "true", f"config.managed = passwd\nusers.file = {file}")
+    if text:
+        file.write_text(text)
+    one.restart()
+    assert publishers(one.port) == allowed
+    file.write_text("anna:secret\n")
+    ctl_of(one).text("config", "reload")
+    assert publishers(one.port) == {None, "anna"}
+    file.write_text("nonsense\n")
+    one.restart()
+    assert publishers(one.port) == {None, "anna"}
