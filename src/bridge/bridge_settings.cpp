@@ -8,6 +8,7 @@
 #include "config/host_port.hpp"
 #include "config/listeners/listener_parameters.hpp"
 #include "config/options/options.hpp"
+#include "config/options/secret_values.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -160,6 +161,8 @@ Result<BridgeAddress> parse_address(std::string_view text) {
   BridgeAddress address;
   const std::size_t query = std::min(text.find('?'), text.size());
   address.text = text.substr(0, query);
+  if (const std::size_t at = text.find('@', query); at < text.find('=', query))
+    return failure("a login belongs in the keys user and password");  // Its password has a '?'.
   const auto scheme = std::ranges::find_if(
       kSchemes, [&](const Scheme& one) { return text.starts_with(one.prefix); });
   if (scheme == kSchemes.end())
@@ -358,11 +361,12 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
     const std::size_t equals = line.find('=');
     if (equals == std::string_view::npos || bridges.empty())
       return failure("{}{}: expected [NAME], then lines with KEY = VALUE", place,
-                     quote(hide_bridge_secret(line)));
+                     quote(without_arguments(line)));
     const std::string_view key = trim(line.substr(0, equals), kBlanksAndCr);
     const std::string_view value = trim(line.substr(equals + 1), kBlanksAndCr);
     if (auto applied = set_key(bridges.back(), key, value); !applied)
-      return failure("{}{}: {}", place, key, applied.error().text);
+      return failure("{}{}: {}", place, without_arguments(key),
+                     without_login(applied.error().text));
     bridges.back().text += fmt::format("{} = {}\n", key, value);
   }
   for (const BridgeSettings& bridge : bridges)

@@ -1,6 +1,7 @@
 #include "config/finding.hpp"
 
 #include "base/fmt.hpp"
+#include "config/options/secret_values.hpp"
 
 #include <algorithm>
 
@@ -13,8 +14,8 @@ bool any_error(const std::vector<Finding>& findings) {
 std::string report_of(const std::vector<Finding>& findings) {
   std::string report;
   for (const auto& [severity, text] : findings)
-    report +=
-        fmt::format("{}: {}\n", severity == Finding::Severity::error ? "error" : "warning", text);
+    report += fmt::format("{}: {}\n", severity == Finding::Severity::error ? "error" : "warning",
+                          without_login(text));
   return report;
 }
 

@@ -16,7 +16,8 @@ struct Finding {
 };
 
 bool any_error(const std::vector<Finding>& findings);
-// Returns one line per finding, which begins with "error: " or "warning: ".
+// Returns one line per finding, which begins with "error: " or "warning: ". Hides the password
+// of a quoted URL, because reports reach the log and the list of problems.
 std::string report_of(const std::vector<Finding>& findings);
 
 }  // namespace tandemq

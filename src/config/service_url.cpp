@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "config/host_port.hpp"
+#include "config/options/secret_values.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -31,7 +32,8 @@ Result<EtcdUrl> parse_etcd_url(const std::string& text) {
 Result<HttpLoginUrl> parse_http_login_url(const std::string& text) {
   constexpr std::string_view kMark = "://";
   const auto malformed =
-      failure("auth.http_url = '{}': expected http://HOST:PORT/PATH or https://…", text);
+      failure("auth.http_url = '{}': expected http://HOST:PORT/PATH or https://…",
+              without_secrets("auth.http_url", text));
   const std::size_t mark = text.find(kMark);
   const std::string scheme = text.substr(0, mark);
   if (mark == std::string::npos || (scheme != "http" && scheme != "https")) return malformed;

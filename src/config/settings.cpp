@@ -3,6 +3,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/options/options.hpp"
+#include "config/options/secret_values.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -41,7 +42,7 @@ Finding error_at(std::string_view place, const std::string& text) {
 
 std::string unknown_key(const std::string& key) {
   const std::string_view nearest = nearest_key(key);
-  std::string text = fmt::format("unknown key '{}'", key);
+  std::string text = fmt::format("unknown key '{}'", without_arguments(key));
   if (key == "port") return text + "; a port belongs to a listener: listener = mqtt://0.0.0.0:1883";
   if (!nearest.empty()) text += fmt::format(", did you mean '{}'?", nearest);
   return text;
@@ -103,7 +104,7 @@ class LineParser {
       const std::string first = text.substr(0, text.find(' '));
       const bool is_mosquitto = std::ranges::count(kMosquittoKeys, first) > 0;
       add_error(fmt::format(
-          "'{}' is neither key = value nor [section]{}", text,
+          "'{}' is neither key = value nor [section]{}", without_arguments(text),
           is_mosquitto ? "; this looks like a mosquitto.conf: 'tandemqctl import mosquitto' "
                          "translates it"
                        : ""));

@@ -61,8 +61,7 @@ TEST_CASE("a file of bridges is read with the words of Mosquitto") {
 
 TEST_CASE("what is wrong in a file of bridges is named with its line") {
   CHECK(complaint_about("").empty());
-  CHECK(
-      complaint("address = mqtt://w\n").starts_with("b.conf:1: 'address = mqtt://w': expected ["));
+  CHECK(complaint("address = mqtt://w\n").starts_with("b.conf:1: 'address (hidden)': expected ["));
   CHECK(complaint("[a b]\n").starts_with("b.conf:1: '[a b]': expected [NAME]"));
   CHECK(complaint_about("[west]").starts_with(
       "b.conf:4: '[west]': expected [NAME] with a unique name"));

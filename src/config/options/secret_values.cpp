@@ -2,20 +2,43 @@
 
 #include "base/text.hpp"
 
+#include <algorithm>
 #include <cstddef>
 
 namespace tandemq {
+namespace {
+
+std::string hidden_after(std::string_view text, std::size_t last_shown) {
+  if (last_shown == text.npos || last_shown + 1 == text.size()) return std::string(text);
+  return std::string(text.substr(0, last_shown + 1)) + "(hidden)";
+}
+
+}  // namespace
 
 std::string without_secrets(std::string_view key, std::string_view value) {
-  std::size_t end = std::string_view::npos;  // The position of the last character that is shown.
-  if (key == "failover.fence_command" || key == "vip.command") {
-    end = value.find_first_of(kBlanks);
-  } else if (const std::size_t mark = value.find("://");
-             key == "auth.http_url" && mark != std::string_view::npos) {
-    end = value.find_first_of("/?", mark + 3);
-  }
-  if (end == std::string_view::npos || end + 1 == value.size()) return std::string(value);
-  return std::string(value.substr(0, end + 1)) + "(hidden)";
+  if (key == "failover.fence_command" || key == "vip.command") return without_arguments(value);
+  if (key != "auth.http_url") return std::string(value);
+  const std::size_t mark = value.find("://");
+  const std::size_t host = mark == value.npos ? 0 : mark + 3;
+  const bool has_login = value.find('@') != value.npos;
+  return hidden_after(value, has_login ? value.find(':') : value.find_first_of("/?", host));
+}
+
+std::string without_arguments(std::string_view text) {
+  return hidden_after(text, text.find_first_of(" \t:"));
+}
+
+// A password may contain any character, and a nested error may quote a part of the password again.
+// So the hidden part reaches to the end of the last quotation that is followed by a reason.
+std::string without_login(std::string_view message) {
+  const std::size_t start = message.find('\'');
+  const std::size_t colon = message.find(':', start);
+  const std::size_t at = message.find('@', colon);
+  if (at == message.npos || message[colon - 1] == '\'' || message.find("=/", colon) < at)
+    return std::string(message);  // The '@' belongs to the reason, or to the path of a file.
+  const std::size_t reason = message.rfind("': ");
+  const std::size_t end = std::max(message.rfind('@'), reason == message.npos ? 0 : reason);
+  return hidden_after(message, colon).append(message.substr(end));
 }
 
 }  // namespace tandemq

@@ -174,3 +174,28 @@ def test_neither_a_viewers_refusals_nor_automatic_pulls_fill_the_trail(daemon):
     counts = {"role=viewer": 1, "role=admin": 10, "config outdated": 1}
     lines = [line for line in trail(one) if "command=login" not in line]
     assert {part: sum(part in line for line in lines) for part in counts} == counts
+
+
+def test_a_failed_reload_takes_no_secret_to_the_log_or_the_problems(daemon, tmp_path):
+    conf, bridges = tmp_path / "tandemq.conf", tmp_path / "bridges"
+    conf.touch()
+    bridges.touch()
+    one = daemon(f"--config={conf}", f"--bridge.file={bridges}")
+    urls = [f"{scheme}user:{password}@host:1" for scheme in ("", "mqtt://", "https://", "typo://")
+            for password in ("planted", "planted/planted", "planted' @planted", "planted?planted")]
+    slips = [" planted", ": planted", " planted==", " https://host/planted?key=planted"]
+    faults = [(conf, f"{key} = {url}") for url in urls
+              for key in ("listener", "auth.http_url", "witness.etcd", "replication.peer")]
+    faults += [(conf, f"auth.http_url = {start}/planted") for start in ("h", "ftp://h", "http://h:x")]
+    faults += [(conf, f"{key} = {program} -P planted") for program in ("ipmi", "/bin/true $A")
+               for key in ("vip.command", "failover.fence_command")]
+    faults += [(conf, "alert.smtp_password" + slip) for slip in slips]
+    faults += [(bridges, f"[west]\naddress = {url}") for url in urls]
+    faults += [(bridges, "[west]\npasword" + slip) for slip in slips]
+    for file, text in faults:
+        file.write_text(text + "\n")
+        assert not one.ask_rows("config reload"), text
+        file.write_text("")
+    wait_until(lambda: one.log.read_text().count("reload failed") == len(faults), "the last line")
+    assert [line for line in one.log.read_text().splitlines() if "planted" in line] == []
+    assert "planted" not in wait_until(lambda: one.problem("config_refused"), "the problem")
