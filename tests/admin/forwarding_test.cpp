@@ -151,3 +151,12 @@ TEST_CASE("a follower at another site forwards nothing") {
   CHECK_FALSE(forwarding_through(pair.standby).applies());
   CHECK(pair.run("clients list").starts_with("A follower at another site forwards no commands"));
 }
+
+TEST_CASE("a forced command reaches a primary whose command has no such argument") {
+  ForwardingPair pair;
+  pair.welcome();
+  CHECK(pair.run("clients kick", {{"client", "c"}, {"force", true}}) == "No such client.");
+  CHECK(pair.run("clients list", {{"force", true}}) == R"([{"page":1},{"page":2},{"page":3}])");
+  CHECK(pair.run("clients kick", {{"client", "c"}, {"force", true}, {"dry_run", true}}) ==
+        "'clients kick' has no argument 'dry_run'.");
+}

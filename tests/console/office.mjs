@@ -22,13 +22,27 @@ export class Office {
 
   // `name` becomes part of the certificate's subject.
   constructor(name = 'Example Works') {
-    const openssl = (...words) => execFileSync('openssl', words, { cwd: this.directory, stdio: 'pipe' });
-    const create = (...words) => openssl('req', '-x509', ...NEW_KEY, ...words);
-    const ca = create('-keyout', 'ca.key', '-days', '3650', '-subj', `/O=${name}/CN=Plant CA`);
-    const own = create('-keyout', 'tls.key', '-days', '300', '-subj', `/O=${name}/CN=mq.plant.example.com`,
-      '-CA', this.write('ca.crt', ca), '-CAkey', 'ca.key', '-addext', 'basicConstraints=CA:false',
-      '-addext', 'subjectAltName=DNS:mq.plant.example.com,IP:127.0.0.1');
-    this.files = `cert=${this.write('tls.crt', `${own}${ca}`)}&key=${this.directory}/tls.key`;
+    this.name = name;
+    this.ca = this.create('-keyout', 'ca.key', '-days', '3650', '-subj', `/O=${name}/CN=Plant CA`);
+    this.write('ca.crt', this.ca);
+    this.files = `cert=${this.issue('tls', 'mq.plant.example.com')}&key=${this.directory}/tls.key`;
+  }
+
+  openssl(...words) { return execFileSync('openssl', words, { cwd: this.directory, stdio: 'pipe' }); }
+  create(...words) { return this.openssl('req', '-x509', ...NEW_KEY, ...words); }
+
+  // Writes STEM.key and STEM.crt, and returns the path of the latter.
+  issue(stem, host) {
+    const own = this.create('-keyout', `${stem}.key`, '-days', '300', '-subj', `/O=${this.name}/CN=${host}`,
+      '-CA', 'ca.crt', '-CAkey', 'ca.key', '-addext', 'basicConstraints=CA:false',
+      '-addext', `subjectAltName=DNS:${host},IP:127.0.0.1`);
+    return this.write(`${stem}.crt`, `${own}${this.ca}`);
+  }
+
+  // Returns the path of a PKCS #12 file with a new certificate and its key.
+  pkcs12(host, passphrase) {
+    return this.write('new.pfx', this.openssl('pkcs12', '-export', '-in', this.issue('new', host),
+      '-inkey', 'new.key', '-passout', `pass:${passphrase}`));
   }
 
   write(name, text) {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { BRIDGE_PAGES, Office } from './office.mjs';
 import {
-  Browser, Pair, accessibilityFaults, choose, debian, given, settled, tour, until, visit,
+  Browser, Node, Pair, accessibilityFaults, choose, debian, freePorts, given, settled, tour, until, visit,
 } from './pair.mjs';
 
 const mqtt = debian('mqtt');
@@ -111,6 +111,31 @@ test('the page of a device explains it, shows its queue, and purges it', async (
   await page.getByText('No session to show').waitFor();
   assert.equal(await page.locator('.page-head').getByRole('button').count(), 0);
   await close(page);
+});
+
+// The listener of a shared certificate has a wildcard address, which only one node here can open.
+test('a PKCS #12 file needs its passphrase, and says which clients it would lock out', async () => {
+  const [mqttPort, http, tls] = await freePorts(3);
+  const node = new Node(office.directory, 'lone', { mqtt: mqttPort, http },
+    [`--listener=mqtts://0.0.0.0:${tls}?${office.files}`]);
+  await node.start();
+  try {
+    const page = await browser.open(JSON.parse(node.ctl('--json', 'console')).url);
+    await choose(page, 'Certificates');
+    await press(page, 'Upload certificate');
+    await page.locator('input[accept*=".pfx"]').setInputFiles(office.pkcs12('www.example.com', 'sésame'));
+    await page.getByLabel('Passphrase of new.pfx').fill('wrong');
+    await press(page, 'Review');
+    await page.getByRole('dialog').getByRole('alert').getByText(/pass ?phrase/).waitFor();
+    await page.getByLabel('Passphrase of new.pfx').fill('sésame');
+    await press(page, 'Review');
+    await page.getByRole('dialog').getByRole('alert').getByText('mq.plant.example.com').waitFor();
+    await press(page, 'Replace certificate');
+    await page.getByRole('heading', { name: 'www.example.com' }).waitFor();
+    await close(page);
+  } finally {
+    await node.end('SIGTERM');
+  }
 });
 
 test('devices are searched, sorted and traced', async () => {

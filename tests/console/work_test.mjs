@@ -148,6 +148,23 @@ test('a setting is changed and rolled back', async () => {
   await approve(`Roll back to version ${version}`, '77', 'Roll back');
 });
 
+test('harm that arises during a review is shown, and needs a second confirmation', async () => {
+  const key = 'limits.max_retained_messages';
+  await choose(page, 'Settings');
+  await page.getByRole('searchbox', { name: 'Search all settings' }).fill(key);
+  await press(page, `Edit ${key}`);
+  await field(page, 'New value').fill('3');
+  await press(page, 'Review');
+  await dialog(`Change ${key}`).waitFor();
+  for (const topic of 'abcd') await elsewhere('publish', { topic, payload: 'on', retain: true });
+  const version = await elsewhere('config/version', {});
+  await press(dialog(`Change ${key}`), 'Save');
+  await dialog(`Change ${key}`).getByText(/too low for \d retained messages/).waitFor();
+  assert.equal(await elsewhere('config/version', {}), version);
+  await approve(`Change ${key}`, `${key} = 3`, 'Save');
+  assert.notEqual(await elsewhere('config/version', {}), version);
+});
+
 test('an import says what to do about a user that exists', async () => {
   await choose(page, 'Users');
   await press(page, 'Import');

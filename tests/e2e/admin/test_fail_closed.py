@@ -279,3 +279,16 @@ def test_a_new_managed_users_file_applies_or_denies_at_the_start(daemon, tmp_pat
     file.write_text("nonsense\n")
     one.restart()
     assert publishers(one.port) == {None, "anna"}
+
+
+def test_the_first_users_of_a_closed_pair_wait_for_faulty_rules(pair, tmp_path):
+    one = pair(own=lambda name: [configure(tmp_path / name, "false", "auth.sessions_by_user = false")])
+    one.await_equal()
+    configure(tmp_path / "b", "false", "auth.sessions_by_user = true",
+              password_file=passwd("anna", "carl"), acl_file="nonsense\n")
+    one.standby.restart()
+    one.standby.await_text("has only the restricting edits")
+    assert publishers(one.port) == set()
+    (tmp_path / "b/acl_file").write_text(RULES)
+    ctl_of(one.standby).text("config", "reload")
+    assert publishers(one.port) == {"anna"}

@@ -1,6 +1,8 @@
 """A stopped node can be told to roll back, and the logs of a pair do not diverge because of that."""
 
+from support.console import Browser
 from support.ctl import ctl_of
+from support.monitoring import ANY_PORT, http_port
 from support.pair import as_shipped
 from support.ports import free_port
 from support.wait import wait_until
@@ -73,12 +75,15 @@ def test_the_rollback_outlasts_the_file_and_counts_its_harm(daemon, tmp_path):
 
 
 def test_a_change_of_accounts_does_not_cancel_a_rollback(pair):
-    nodes = pair(**SHIPPED)
+    nodes = pair(ANY_PORT, **SHIPPED)
     ctl, standby = ctl_of(nodes.primary), nodes.standby
     ctl.text("config", "set", "limits.max_inflight", "7")
     nodes.await_equal()
     standby.stop()
     ctl_of(standby).text("config", "rollback", "1", data_dir(standby))
-    ctl.text("admin", "add", "vera", input=b"a long enough password\n")
+    ctl.text("admin", "add", "vera", "--role=viewer", input=b"the first password\n")
+    vera = Browser(http_port(nodes.primary))
+    assert vera.call("login", user="vera", password="the first password")[0] == 200
+    assert vera.call("password", old="the first password", new="the second password")[0] == 200
     standby.launch()
     standby.await_text("version 1 is done")
