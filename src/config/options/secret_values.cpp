@@ -17,11 +17,12 @@ std::string hidden_after(std::string_view text, std::size_t last_shown) {
 
 std::string without_secrets(std::string_view key, std::string_view value) {
   if (key == "failover.fence_command" || key == "vip.command") return without_arguments(value);
+  const bool is_url = key == "auth.http_url" || key == "witness.etcd" || key == "kubernetes.api";
+  if (is_url && value.find('@') != value.npos) return hidden_after(value, value.find(':'));
   if (key != "auth.http_url") return std::string(value);
   const std::size_t mark = value.find("://");
   const std::size_t host = mark == value.npos ? 0 : mark + 3;
-  const bool has_login = value.find('@') != value.npos;
-  return hidden_after(value, has_login ? value.find(':') : value.find_first_of("/?", host));
+  return hidden_after(value, value.find_first_of("/?", host));
 }
 
 std::string without_arguments(std::string_view text) {

@@ -7,7 +7,7 @@
 namespace tandemq {
 
 // Returns the value for display: a command without its arguments, and the URL of a service without
-// its path and query. The values of all other settings are returned unchanged.
+// its login, path and query. The values of all other settings are returned unchanged.
 std::string without_secrets(std::string_view key, std::string_view value);
 // Returns only the first word of a command, or of a line that could not be parsed.
 std::string without_arguments(std::string_view text);
