@@ -64,11 +64,18 @@ struct Pauses {
   Instant until;  // The end of the last pause.
 };
 
+// The PUBRELs of earlier connections that were sent again, see broker/messages/resent_pubrels.hpp.
+struct ResentPubrels {
+  std::vector<std::uint16_t> packet_ids;  // The ids that still await PUBCOMP, the oldest first.
+  Instant report_at = Instant::never();   // The time from which missing PUBCOMPs are a problem.
+};
+
 // The state that only some connections need.
 struct ConnectionExtras {
   Echo echo;
   Pauses pauses;
   mqtt::InboundAliases aliases;
+  ResentPubrels pubrels;
   std::uint64_t received_qos2 = 0;  // The number of accepted QoS 2 messages.
   RingEvidence ring_in;             // The evidence from the messages of an untrusted bridge.
 };
@@ -126,7 +133,7 @@ struct Connection {
   SessionId session = SessionId::none;
   Credential credential = Credential::transport;
   std::uint16_t max_topic_alias = 0;  // The Topic Alias Maximum announced in CONNACK.
-  std::uint16_t outstanding = 0;      // The deliveries in flight on this connection.
+  std::uint16_t outstanding = 0;      // The deliveries that take a place in the send window.
   std::uint16_t incoming = 0;         // The unreleased QoS 2 messages received on this connection.
   std::uint16_t resent = 0;           // The session's in-flight deliveries sent on this connection.
   Lsn held_until = 0;                 // The record that outputs wait for; later ones queue behind.

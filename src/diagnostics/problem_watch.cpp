@@ -4,6 +4,7 @@
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "broker/messages/deliver.hpp"
+#include "broker/messages/resent_pubrels.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 #include "config/options/options.hpp"
@@ -322,14 +323,18 @@ void ProblemWatch::check_unacknowledged(BrokerContext& context, Instant now) {
   for (std::size_t visits = 0; visits < kSessionsMax && next_session_ < end; ++visits) {
     const auto id = static_cast<SessionId>(next_session_++);
     const Session* session = context.state.session(id);
+    Connection* const connection = context.clients.connections.of(id);
+    if (connection != nullptr) note_ignored_pubrels(context, *connection, now);
+    const std::size_t ignored =
+        connection == nullptr ? 0 : connection->extras().pubrels.packet_ids.size();
     const bool waits = session != nullptr && session->connected() &&
-                       session->outgoing.inflight_count() > 0 &&
+                       session->outgoing.inflight_count() > ignored &&
                        session->outgoing.queued_count() > 0;
     if (!waits) {
       if (!oldest_inflight_.empty()) oldest_inflight_.erase(id);
       continue;
     }
-    const std::uint64_t sequence = session->outgoing[0].sequence;
+    const std::uint64_t sequence = session->outgoing[ignored].sequence;
     if (oldest_inflight_.size() >= kWatchedSessionsMax && !oldest_inflight_.contains(id)) continue;
     OldestInflight& front =
         oldest_inflight_.try_emplace(id, OldestInflight{sequence, now}).first->second;
@@ -340,7 +345,7 @@ void ProblemWatch::check_unacknowledged(BrokerContext& context, Instant now) {
     if (context.telemetry.notes.problems.is_open(ProblemKind::sink_stalled, session->client_id))
       continue;
     const std::string since = format_duration_roughly(age);
-    const std::string count = std::to_string(session->outgoing.size());
+    const std::string count = std::to_string(session->outgoing.size() - ignored);
     context.telemetry.notes.problems.record(
         {ProblemKind::unacknowledged, session->client_id, {}, since, count, 0}, now);
   }

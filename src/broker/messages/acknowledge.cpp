@@ -3,6 +3,7 @@
 #include "broker/bridging/refused_messages.hpp"
 #include "broker/clients/leave.hpp"
 #include "broker/messages/deliver.hpp"
+#include "broker/messages/resent_pubrels.hpp"
 #include "broker/messages/retain.hpp"
 
 namespace tandemq {
@@ -34,8 +35,12 @@ void send_pubrel(Step& step, Connection& connection, std::uint16_t packet_id) {
 
 void finish(Step& step, Connection& connection, std::size_t i, std::uint16_t packet_id) {
   if (i < connection.resent) {  // Sent on this connection, not only on an earlier one.
-    --connection.resent;
-    --connection.outstanding;
+    if (has_resent_pubrels(connection)) {
+      uncount_delivery(connection, packet_id);
+    } else {
+      --connection.resent;
+      --connection.outstanding;
+    }
   }
   step.apply(Acknowledged{connection.session, packet_id});
   pump(step, connection);
@@ -64,7 +69,10 @@ void acknowledge(Step& step, Connection& connection, const mqtt::Ack& packet) {
       return finish(step, connection, *i, packet.packet_id);
     case AckOutcome::release:
       step.apply(Released{connection.session, packet.packet_id});
-      return send_pubrel(step, connection, packet.packet_id);
+      send_pubrel(step, connection, packet.packet_id);
+      if (has_resent_pubrels(connection) && *i < connection.resent)
+        trim_resent_pubrels(step, connection, delivery.sequence);
+      return;
     case AckOutcome::repeat_pubrel:
       step.wait_for_log(connection);
       return send_pubrel(step, connection, packet.packet_id);

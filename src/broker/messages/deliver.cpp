@@ -1,6 +1,7 @@
 #include "broker/messages/deliver.hpp"
 
 #include "broker/messages/fetch.hpp"
+#include "broker/messages/resent_pubrels.hpp"
 #include "broker/messages/retain.hpp"
 #include "broker/messages/share.hpp"
 #include "broker/telemetry/audit.hpp"
@@ -111,8 +112,11 @@ bool would_fill_sink(const BrokerContext& context, const Connection& connection,
 
 // Returns whether there is something to send or to send again, and room for it.
 bool can_send_next(const Step& step, const Connection& connection, const Outgoing& outgoing) {
-  if (connection.resent >= outgoing.size() || connection.outstanding >= send_window(connection))
-    return false;
+  if (connection.resent >= outgoing.size()) return false;
+  if (connection.outstanding >= send_window(connection))  // A PUBREL need not wait.
+    return connection.resent < outgoing.inflight_count() &&
+           outgoing[connection.resent].phase == DeliveryPhase::released &&
+           has_room_for_pubrel(connection);
   const Delivery next = outgoing[connection.resent];
   return (connection.page_sent || next.qos != mqtt::QoS::at_most_once) &&
          !would_fill_outbox(step.context, connection, next);
@@ -127,14 +131,12 @@ void resend(Step& step, Connection& connection, Page& page) {
     const Delivery delivery = outgoing[connection.resent];
     if (delivery.on_disk()) return;
     page.add(delivery);
-    ++connection.resent;
-    ++connection.outstanding;
     if (delivery.phase == DeliveryPhase::released) {
-      step.record_event(HistoryKind::pubrel_out, connection.session, {}, delivery.packet_id,
-                        delivery.message_id());
-      step.send(connection, mqtt::Ack{mqtt::PacketType::pubrel, delivery.packet_id, {}, {}});
+      resend_pubrel(step, connection, delivery.packet_id);
       continue;
     }
+    ++connection.resent;
+    ++connection.outstanding;
     const MessageRef message = delivery.message();
     Deliver out = delivery_of(delivery, step.now, true);
     const auto reason = check_delivery(step, connection, delivery, out);

@@ -302,6 +302,11 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::unacknowledged, "unacknowledged", 1, 1min, 1min,
      "Is connected, but has not acknowledged a message for {detail}; {other} messages wait.",
      "Restart the client application."},
+    {Kind::pubrel_ignored, "pubrel_ignored", 1, 1min, 10min,
+     "Does not respond to {detail} that the broker sent again after a reconnect; Boost.MQTT5 has "
+     "this fault. {other}.",
+     "Subscribe with QoS 1, or use another library. To clear these packets, let the client connect "
+     "once with Clean Start while its queue is empty."},
     {Kind::slow_reader, "slow_reader", 1, 1min, 5min,
      "Reads too slowly and has lost QoS 0 messages, most recently on '{detail}'.",
      "Narrow its subscriptions, or check its network connection."},

@@ -98,6 +98,7 @@ enum class ProblemKind : std::uint8_t {
   rate_limited,
   limit,  // A client, a user or an address.
   unacknowledged,
+  pubrel_ignored,
   slow_reader,
   too_large,
   device_certificate,
