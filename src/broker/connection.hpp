@@ -132,7 +132,7 @@ struct Connection {
   std::uint32_t page_bytes = 0;  // The bytes that pace() has counted in this page.
   SessionId session = SessionId::none;
   Credential credential = Credential::transport;
-  std::uint16_t max_topic_alias = 0;  // The Topic Alias Maximum announced in CONNACK.
+  std::uint16_t max_topic_alias = 0;  // The highest Topic Alias that the client may assign.
   std::uint16_t outstanding = 0;      // The deliveries that take a place in the send window.
   std::uint16_t incoming = 0;         // The unreleased QoS 2 messages received on this connection.
   std::uint16_t resent = 0;           // The session's in-flight deliveries sent on this connection.

@@ -21,6 +21,12 @@ struct MqttVersions {
   bool v5 = true;
 };
 
+// The parameters that adapt a listener to the libraries of its clients (docs/guides/clients.md).
+struct ClientCompatibility {
+  bool offer_topic_aliases = false;      // Whether aliases are offered to persistent sessions too.
+  std::uint16_t send_topic_aliases = 0;  // The most aliases that the broker assigns for a client.
+};
+
 struct LimitsConfig {
   std::uint8_t max_qos = 2;  // The setting mqtt.max_qos.
   MqttVersions versions{};   // This and the next three are copied from a ListenerConfig.
@@ -38,8 +44,9 @@ struct LimitsConfig {
   std::uint32_t bridge_queued_messages = 1'000'000;   // Per bridge or sink.
   std::uint64_t bridge_queued_bytes = 4'294'967'296;  // Per bridge or sink.
   QueueFull queue_full = QueueFull::drop_oldest;
-  Milliseconds block_timeout = 30s;    // The longest wait of a publisher for a full queue.
-  std::uint16_t max_topic_alias = 10;  // Per connection and direction.
+  Milliseconds block_timeout = 30s;     // The longest wait of a publisher for a full queue.
+  std::uint16_t max_topic_alias = 10;   // The most aliases that a client may assign.
+  ClientCompatibility compatibility{};  // Copied from a ListenerConfig.
   std::uint16_t max_keepalive_s = 65'535;
   std::uint32_t max_session_expiry_s = 0xFFFFFFFF;  // 0xFFFFFFFF means no limit.
   std::uint32_t session_expiry_v3_s = 2'592'000;    // For MQTT 3 clients: 30 days; 0 means never.

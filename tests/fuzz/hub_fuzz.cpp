@@ -38,6 +38,7 @@ Config fuzz_config(std::uint8_t variant) {
   config.limits.max_packet_size = (variant & 0x01U) == 0 ? 25'000 : 500;
   config.limits.receive_maximum = (variant & 0x02U) == 0 ? 5 : 1;
   config.limits.max_topic_alias = (variant & 0x02U) == 0 ? 5 : 0;
+  config.limits.compatibility.send_topic_aliases = config.limits.max_topic_alias;
   config.limits.message_rate = (variant & 0x0CU) == 0x0CU ? 1 : 0;
   config.limits.queue_full = static_cast<QueueFull>(variant / 16U % 4U);
   config.limits.connections_per_address = (variant & 0x40U) == 0 ? 0 : 3;

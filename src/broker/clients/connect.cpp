@@ -208,6 +208,14 @@ bool check_will(Step& step, Connection& connection, mqtt::Connect& packet) {
   return true;
 }
 
+// Paho Java assigns the aliases that it is offered, and resends them without their topics on its
+// next connection, where they are invalid [MQTT-3.3.2-7]. A client without a session resends
+// nothing. The aliases that an application sets itself are accepted even without an offer.
+bool offers_aliases(const Connection& connection, const mqtt::Connect& packet) {
+  return connection.limits->compatibility.offer_topic_aliases ||
+         (packet.clean_start && connection.session_expiry_s == 0);
+}
+
 // Returns only the properties that differ from the defaults of the specification.
 mqtt::Properties connack_properties(const Step& step, const Connection& connection,
                                     const mqtt::Connect& packet, std::string_view data) {
@@ -215,7 +223,7 @@ mqtt::Properties connack_properties(const Step& step, const Connection& connecti
   const MqttConfig& mqtt = step.context.policy.config.mqtt;
   mqtt::Properties out;
   const auto wanted = packet.properties.number(PropertyId::session_expiry_interval).value_or(0);
-  if (limits.max_topic_alias > 0)
+  if (limits.max_topic_alias > 0 && offers_aliases(connection, packet))
     out.add(PropertyId::topic_alias_maximum, std::uint32_t{limits.max_topic_alias});
   if (wanted != connection.session_expiry_s)
     out.add(PropertyId::session_expiry_interval, connection.session_expiry_s);
@@ -340,7 +348,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   // The broker chooses the aliases that it sends, so the smaller of both limits applies.
   const std::uint32_t alias_max = std::min<std::uint32_t>(
       packet->properties.number(PropertyId::topic_alias_maximum).value_or(0),
-      connection.limits->max_topic_alias);
+      connection.limits->compatibility.send_topic_aliases);
   connection.sends_aliases = alias_max > 0;
   step.send(connection,
             Accepted{connection.version, static_cast<std::uint16_t>(alias_max), true,

@@ -292,7 +292,9 @@ void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
   const bool is_busy = is_busy_publisher(step, connection, packet);
   const ReasonCode alias = resolve_alias(connection, packet);
   if (alias != ReasonCode::success)
-    return refuse(step, connection, alias, "a Topic Alias that is 0, too high or not yet known");
+    return refuse(step, connection, alias,
+                  alias == ReasonCode::protocol_error ? kUnknownAlias
+                                                      : "a Topic Alias that is 0 or too high");
   if (const auto rejection = check_protocol(step, connection, packet))
     return reject(step, connection, packet, *rejection);
 

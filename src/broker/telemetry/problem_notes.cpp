@@ -111,7 +111,8 @@ void note_refusal(Step& step, const Connection& connection, ReasonCode reason,
     return note_refused_connect(step, connection, reason, cause);
   if (breaks_rule(reason))
     step.record_problem(
-        {ProblemKind::bad_packet, connection.client_id, connection.origin->address, cause});
+        {cause == kUnknownAlias ? ProblemKind::unknown_topic_alias : ProblemKind::bad_packet,
+         connection.client_id, connection.origin->address, cause});
 }
 
 void note_loss(Step& step, const Connection& connection, std::string_view cause) {

@@ -10,6 +10,10 @@
 
 namespace tandemq {
 
+// The cause for which note_refusal() reports ProblemKind::unknown_topic_alias.
+inline constexpr std::string_view kUnknownAlias =
+    "a Topic Alias that this connection has not assigned";
+
 // The client ids of `tandemqctl drill` begin with this. Its probes have no login, and take a
 // refusal as a response.
 inline constexpr std::string_view kDrillClientPrefix = "tandemq-drill-";

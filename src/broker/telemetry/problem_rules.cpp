@@ -240,6 +240,11 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::tls_failed, "tls_failed", 3, 1min, 10min, "TLS fails on port {detail}: {other}.",
      "Compare the device's host name setting, CA certificate and clock with 'tandemqctl tls "
      "list'."},
+    {Kind::unknown_topic_alias, "unknown_topic_alias", 1, 1min, 10min,
+     "Was disconnected for a message that has an unknown Topic Alias and no topic. Paho and "
+     "libmosquitto resend such messages after each reconnect.",
+     "Include the topic in QoS 1 and 2 messages; for Paho Java, remove offer_topic_aliases from "
+     "the listener. Then restart the client without its stored messages."},
     {Kind::reconnects, "reconnects", 10, 1min, 2min,
      "Reconnects repeatedly. Its last connection ended: {detail}.",
      "See the reasons: tandemqctl explain {subject argument}", true},

@@ -79,6 +79,7 @@ enum class ProblemKind : std::uint8_t {
   unverifiable_client,  // The listener's CA or revocation list is not valid.
   tls_mismatch,
   tls_failed,
+  unknown_topic_alias,
   reconnects,
   keep_alive_timeout,
   half_open,

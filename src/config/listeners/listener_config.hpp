@@ -70,6 +70,7 @@ struct ListenerConfig {
 
   std::vector<ListenerLimit> limits{};  // Overrides; see listener_limits.hpp.
   ListenerAuth auth{};                  // Overrides; see listener_auth.hpp.
+  ClientCompatibility compatibility{};  // The adaptations to client libraries.
   MqttVersions versions{};              // The accepted MQTT versions.
   std::string mount_point{};            // A topic prefix that is hidden from its clients.
   std::string client_id_prefix{};       // The prefix that client ids must have.

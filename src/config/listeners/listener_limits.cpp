@@ -15,6 +15,7 @@ ListenerLimits::ListenerLimits(const Config& config)
       ENSURE(applied.has_value(), "the value was looked at when the URL was read");
     }
     if (own.limits.max_connections == 0) own.limits.max_connections = config.limits.max_connections;
+    own.limits.compatibility = listener.compatibility;
     own.limits.versions = listener.versions;
     own.limits.mount_point = listener.mount_point;
     own.limits.client_id_prefix = listener.client_id_prefix;

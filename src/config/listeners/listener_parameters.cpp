@@ -134,6 +134,18 @@ Result<void> set_tls_text(ListenerConfig& to, std::string value) {
   return set_text((*to.tls).*kField, std::move(value));
 }
 
+Result<void> parse_true_or_false(bool& flag, std::string_view value) {
+  constexpr std::array<std::string_view, 2> kFalseTrue = {"false", "true"};
+  return parse_choice(flag, value, kFalseTrue);
+}
+
+Result<void> parse_alias_count(std::uint16_t& count, std::string_view value) {
+  const auto parsed = parse_number<std::uint16_t>(value);
+  if (!parsed) return failure("'{}', expected a number from 0 to 65535", value);
+  count = *parsed;
+  return {};
+}
+
 struct Parameter {
   std::string_view name;
   bool needs_tls;
@@ -198,6 +210,14 @@ constexpr Parameter kParameters[] = {
     {"max_qos", false, limit<10>},
     {"versions", false,
      [](ListenerConfig& to, std::string value) { return parse_versions(to.versions, value); }},
+    {"offer_topic_aliases", false,
+     [](ListenerConfig& to, std::string value) {
+       return parse_true_or_false(to.compatibility.offer_topic_aliases, value);
+     }},
+    {"send_topic_aliases", false,
+     [](ListenerConfig& to, std::string value) {
+       return parse_alias_count(to.compatibility.send_topic_aliases, value);
+     }},
     {"mount_point", false,
      [](ListenerConfig& to, std::string value) {
        return parse_mount_point(to.mount_point, value);

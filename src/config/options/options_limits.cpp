@@ -137,7 +137,8 @@ constexpr ConfigOption kLimitOptions[] = {
      "loses QoS 0 messages, and is then disconnected. A sink may have four times as much."},
     {"limits.max_topic_alias", [](Config& c) -> ConfigField { return &c.limits.max_topic_alias; },
      number(0, 65'535), kLive,
-     "The maximum number of topic aliases per connection and direction. 0 disables them."},
+     "The maximum number of topic aliases that a client may assign. 0 disables them. A client with "
+     "a persistent session is told this number only on a listener with offer_topic_aliases=true."},
     {"limits.max_topic_levels", [](Config& c) -> ConfigField { return &c.limits.max_topic_levels; },
      number(1, 65'535), kLive, "The maximum number of levels in a topic name or topic filter."},
     {"limits.max_subscriptions",

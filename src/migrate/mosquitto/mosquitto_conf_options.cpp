@@ -164,7 +164,7 @@ constexpr Option kOptions[] = {
     advised("pid_file", kSystemd),
     advised("user", kSystemd),
     advised("auth_plugin_deny_special_chars", kInternal),
-    since_2_1(advised("max_topic_alias_broker", kInternal, Kind::not_needed, Scope::listener)),
+    since_2_1(custom("max_topic_alias_broker", Scope::listener, Value::number)),
     since_2_1(advised("packet_buffer_size", kHeaderLimit, Kind::differs)),
     since_2_1(unless("false", advised("enable_control_api",
                                       "the topic $CONTROL/broker/v1 is not served. Use tandemqctl.",

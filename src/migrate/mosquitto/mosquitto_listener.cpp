@@ -29,7 +29,8 @@ class ListenerTranslator {
   Result<TranslatedListener> run() {
     for (const auto step :
          {&ListenerTranslator::check, &ListenerTranslator::add_tls, &ListenerTranslator::add_proxy,
-          &ListenerTranslator::add_limits, &ListenerTranslator::add_versions})
+          &ListenerTranslator::add_limits, &ListenerTranslator::add_compatibility,
+          &ListenerTranslator::add_versions})
       if (auto done = (this->*step)(); !done) return tl::unexpected(std::move(done.error()));
     out_.access = translate_access(settings_, listener_, files_);
     if (!out_.access.error.empty()) return failure(out_.access.error);
@@ -257,6 +258,21 @@ class ListenerTranslator {
       add("client_id_prefix", prefix->value);
     if (own_.is_true("use_username_as_clientid")) add("client_id_from", "user");
     if (is_websocket() && !own_.origins.empty()) add_origins();
+    return {};
+  }
+
+  Result<void> add_compatibility() {
+    if (parse_number<std::uint16_t>(value("max_topic_alias")) > 0U) {
+      add("offer_topic_aliases", "true");
+      note(Kind::differs,
+           "all clients are offered topic aliases, as max_topic_alias asks. Paho Java's MQTT 5 "
+           "client then cannot publish after a failover. If you use it, remove offer_topic_aliases "
+           "from the listener.");
+    }
+    const auto sent = parse_number<std::uint16_t>(value("max_topic_alias_broker"));
+    if (has("max_topic_alias_broker") && !sent)
+      note(Kind::left_out, "max_topic_alias_broker is not a number up to 65535; it is left out.");
+    if (sent > 0U) add("send_topic_aliases", std::to_string(*sent));
     return {};
   }
 

@@ -189,13 +189,14 @@ TEST_CASE("[MQTT-3.2.2-21] the keep alive is the server's where the client's is 
 
 TEST_CASE("CONNACK says what differs from the specification's defaults and nothing else") {
   Lab lab;
-  CHECK(property_ids(lab.join(v5("a", 100))) == "34 39 ");
+  CHECK(property_ids(lab.join(v5("a", 0, true))) == "34 39 ");
+  CHECK(property_ids(lab.join(v5("a", 100))) == "39 ");
   CHECK(property_ids(lab.join(v311("b"))).empty());
   Lab plain(config_with([](Config& c) {
     c.limits.max_topic_alias = 0;
     c.limits.max_packet_size = 268'435'460;
   }));
-  CHECK(property_ids(plain.join(v5("a", 100))).empty());
+  CHECK(property_ids(plain.join(v5("a", 0, true))).empty());
 }
 
 TEST_CASE("[MQTT-3.2.2-9] CONNACK names what is not available") {

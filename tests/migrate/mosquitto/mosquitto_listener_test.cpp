@@ -63,6 +63,13 @@ TEST_CASE("an option before any listener can open port 1883 on all addresses") {
   CHECK(urls_of("cafile c\nlistener 1 ::1\n").size() == 3);
 }
 
+TEST_CASE("topic aliases that the file asks for are kept in each direction") {
+  CHECK(urls_of("listener 1 ::1\nmax_topic_alias 20\nmax_topic_alias_broker 0\n"
+                "listener 2 ::1\nmax_topic_alias_broker 5\n") ==
+        Lines{"mqtt://[::1]:1?max_topic_alias=20&offer_topic_aliases=true",
+              "mqtt://[::1]:2?send_topic_aliases=5"});
+}
+
 TEST_CASE("limits and what else is about one listener stay with it") {
   CHECK(urls_of("listener 1 ::1\nmax_connections 10\nmax_qos 1\nmax_topic_alias 0\n"
                 "listener 2 ::1\nmount_point kitchen/\naccept_protocol_versions 4, 5\n"
