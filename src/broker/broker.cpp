@@ -73,6 +73,7 @@ struct OnEvent {
     refuse(step, connection, event.error.reason, event.error.why);
   }
   void operator()(Closed& event) {
+    note_hangup(step, connection);
     // [MQTT-3.1.2-8]: closed without DISCONNECT, so the will is published.
     close(step, connection, std::move(event.cause));
     forget(step, connection);

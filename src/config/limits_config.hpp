@@ -23,7 +23,8 @@ struct MqttVersions {
 
 // The parameters that adapt a listener to the libraries of its clients (docs/guides/clients.md).
 struct ClientCompatibility {
-  bool offer_topic_aliases = false;      // Whether aliases are offered to persistent sessions too.
+  bool separate_packets = false;     // Whether each packet begins a TCP segment and a TLS record.
+  bool offer_topic_aliases = false;  // Whether aliases are offered to persistent sessions too.
   std::uint16_t send_topic_aliases = 0;  // The most aliases that the broker assigns for a client.
 };
 

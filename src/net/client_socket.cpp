@@ -25,16 +25,16 @@ ssize_t receive(int socket, std::span<char> buffer) {
   return ::syscall(SYS_recvfrom, socket, buffer.data(), buffer.size(), 0, nullptr, nullptr);
 }
 
-ssize_t send_bytes(int socket, const void* bytes, std::size_t size) {
-  return ::syscall(SYS_sendto, socket, bytes, size, MSG_NOSIGNAL, nullptr, 0);
+ssize_t send_bytes(int socket, const void* bytes, std::size_t size, int flags) {
+  return ::syscall(SYS_sendto, socket, bytes, size, flags, nullptr, 0);
 }
 
-ssize_t send_views(int socket, std::span<iovec> views) {
-  if (views.size() == 1) return send_bytes(socket, views[0].iov_base, views[0].iov_len);
+ssize_t send_views(int socket, std::span<iovec> views, int flags) {
+  if (views.size() == 1) return send_bytes(socket, views[0].iov_base, views[0].iov_len, flags);
   msghdr message{};
   message.msg_iov = views.data();
   message.msg_iovlen = views.size();
-  return ::sendmsg(socket, &message, MSG_NOSIGNAL);
+  return ::sendmsg(socket, &message, flags);
 }
 
 }  // namespace
@@ -67,13 +67,18 @@ ClientSocket::ReadResult ClientSocket::read(std::span<char> buffer) {
 ClientSocket::SendResult ClientSocket::send(PendingPool& pool, std::uint64_t& bytes_sent) {
   WebSocketOutput* const frames = websocket ? &websocket->output : nullptr;
   if (tls) return tls->send(outbox, frames, pool, bytes_sent);
-  while (!(frames == nullptr ? outbox.empty() : frames->empty(outbox))) {
+  // Without MSG_EOR, the kernel joins the writes that wait for the network or the client's window.
+  const int flags = MSG_NOSIGNAL | (separates ? MSG_EOR : 0);
+  for (std::size_t writes = 0; !(frames == nullptr ? outbox.empty() : frames->empty(outbox));
+       ++writes) {
+    if (separates && writes == kSeparateWritesMax) return SendResult::blocked;
     std::array<iovec, kViewsMax> views;
-    const std::size_t count =
-        frames == nullptr ? outbox.gather(views) : frames->gather(outbox, pool, views);
+    const std::size_t count = frames != nullptr ? frames->gather(outbox, pool, views)
+                              : separates       ? outbox.gather_packet(views)
+                                                : outbox.gather(views);
     std::size_t wanted = 0;
     for (std::size_t i = 0; i < count; ++i) wanted += views[i].iov_len;
-    const ssize_t size = send_views(descriptor.number(), std::span(views).first(count));
+    const ssize_t size = send_views(descriptor.number(), std::span(views).first(count), flags);
     if (size < 0) {
       if (errno == EINTR) continue;
       const bool later = errno == EAGAIN || errno == EWOULDBLOCK;
@@ -88,6 +93,11 @@ ClientSocket::SendResult ClientSocket::send(PendingPool& pool, std::uint64_t& by
     if (static_cast<std::size_t>(size) < wanted) return SendResult::blocked;
   }
   return SendResult::all_sent;
+}
+
+void ClientSocket::separate_packets() {
+  separates = true;
+  if (tls) tls->separate_packets();
 }
 
 std::optional<FourTuple> ends_of(int socket) {

@@ -64,13 +64,16 @@ class ClientSocket {
   ReadResult read(std::span<char> buffer);
   // Sends until the outbox is empty or the socket is full, and adds the count to `bytes_sent`.
   SendResult send(PendingPool& pool, std::uint64_t& bytes_sent);
+  // Lets each packet begin a TCP segment and a TLS record. send() then also returns `blocked` after
+  // kSeparateWritesMax writes. Call it before the first output, and not with WebSocket.
+  void separate_packets();
   // Shuts down the sending side. Returns false if TLS's close_notify does not fit into the socket.
   bool shut_output();
 
   const ConnectionId id;
   const Descriptor descriptor;
   Interest interest;  // The events that the poller watches for.
-  Phase phase = Phase::serving;
+  Phase phase : 3 = Phase::serving;
   // The broker has responded to the CONNECT. Reading pauses between the CONNECT and that response.
   bool connect_responded : 1 = false;
   bool dirty : 1 = false;         // The socket is on the hub's list of those with output.
@@ -89,6 +92,7 @@ class ClientSocket {
   bool routed : 1 = false;         // The client may have routes in the FastPath.
   bool notify : 1 = false;         // The broker waits for a SentAll event.
   bool is_sink : 1 = false;        // See Accepted.
+  bool separates : 1 = false;      // See separate_packets().
   std::uint16_t listener = 0;      // ListenerConfig::number
   std::uint16_t inflight_max = 0;  // See Accepted.
   std::uint32_t held_bytes = 0;    // See Hub::hold().

@@ -113,6 +113,8 @@ void Hub::add_socket(Descriptor offered, std::unique_ptr<Origin> origin, Transpo
   slot->listener = origin->listener_number;
   slot->is_internal = origin->admin;
   slot->is_relayed = origin->relayed;
+  if (limits_by_listener_.of(slot->listener).compatibility.separate_packets)
+    slot->separate_packets();
   note_newcomer(*slot, *origin);
   set_gate(*slot);
   setup_.begin(*slot, std::move(origin), transport);

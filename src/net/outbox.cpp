@@ -1,6 +1,7 @@
 #include "net/outbox.hpp"
 
 #include "base/ensure.hpp"
+#include "mqtt/frame.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -30,7 +31,7 @@ void PendingPool::give_back(std::unique_ptr<PendingOutput>&& pending) {
     return pending.reset();
   pending->bytes.clear();
   if (!pending->shared.empty()) pending->shared.clear();
-  pending->bytes_sent = pending->bytes_counted = 0;
+  pending->bytes_sent = pending->bytes_counted = pending->packet_left = 0;
   pending->shared_count = pending->shared_sent = pending->unsent = 0;
   spare_.push_back(std::move(pending));
 }
@@ -74,6 +75,15 @@ std::size_t Outbox::gather(std::span<iovec> views) const {
   return filled;
 }
 
+std::size_t Outbox::gather_packet(std::span<iovec> views) {
+  std::size_t& left = pending_->packet_left;
+  if (left == 0) left = mqtt::cut_frame(front(), mqtt::kPacketSizeMax).size;
+  const std::size_t filled = gather(views.first(2));
+  if (views[0].iov_len < left) return filled;  // The second view is the referenced payload.
+  views[0].iov_len = left;
+  return 1;
+}
+
 ByteView Outbox::front() const {
   if (empty()) return {};
   const PendingOutput& p = *pending_;
@@ -92,6 +102,7 @@ void Outbox::sent(std::size_t size, PendingPool& pool) {
   p.unsent -= size;
   p.before_mark -= std::min(size, p.before_mark);
   if (p.unsent == 0) return clear(pool);
+  p.packet_left -= std::min(size, p.packet_left);
   while (size > 0) {
     const bool has_shared = p.shared_count < p.shared.size();
     const std::size_t end = has_shared ? p.shared[p.shared_count].offset : p.bytes.size();

@@ -17,6 +17,9 @@
 
 namespace tandemq {
 
+// With separate_packets, the most writes to one socket before the other sockets have their turn.
+inline constexpr std::size_t kSeparateWritesMax = 128;
+
 // The content of an outbox that is not empty.
 struct PendingOutput {
   // A referenced payload that follows the first `offset` bytes of `bytes`.
@@ -32,6 +35,7 @@ struct PendingOutput {
   std::size_t shared_sent = 0;    // The sent bytes of the payload at shared_count.
   std::size_t unsent = 0;         // The total of unsent bytes, including payloads.
   std::size_t before_mark = 0;    // The unsent bytes that precede the last Outbox::mark().
+  std::size_t packet_left = 0;    // The unsent bytes of the packet of Outbox::gather_packet().
 };
 
 // Buffers to reuse, bounded in number and size. Owned by a hub.
@@ -56,6 +60,9 @@ class Outbox {
 
   // Points `views` at the next bytes to send, in order. Returns the number of views filled.
   std::size_t gather(std::span<iovec> views) const;
+  // Like gather(), but stops at the end of the first packet. Needs two views and an outbox that is
+  // not empty, and must not be mixed with gather().
+  std::size_t gather_packet(std::span<iovec> views);
   // Returns the next contiguous bytes to send, which are at least a packet up to its payload. Must
   // not be called while a referenced payload is partly sent.
   [[nodiscard]] ByteView front() const;

@@ -36,6 +36,7 @@ std::string text_of(const ListenerConfig& listener, const Config& config,
   std::string text = fmt::format("{} {}", listener.scheme, listener.port);
   if (listener.websocket) text += listener.websocket->path;
   if (listener.compatibility.offer_topic_aliases) text += "\noffer_topic_aliases";
+  if (listener.compatibility.separate_packets) text += "\nseparate_packets";
   const MqttVersions& versions = listener.versions;
   if (!(versions.v31 && versions.v311 && versions.v5))
     text += versions.v31 ? "\n3.1" : versions.v311 ? "\n3.1.1" : "\n5";

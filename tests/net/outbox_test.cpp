@@ -36,6 +36,27 @@ std::string send(Outbox& outbox, PendingPool& pool, std::size_t size_max,
 
 }  // namespace
 
+TEST_CASE("gather_packet() offers the rest of one packet, however little the socket takes") {
+  PendingPool pool;
+  for (std::size_t step = 1; step < 12; ++step) {
+    Outbox outbox;
+    write(outbox, pool, "0\3abc0\7de");
+    outbox.add_shared(message_with("fghij"));
+    write(outbox, pool, "0\1k0\2lm");
+    for (std::string rest : {"0\3abc", "0\7defghij", "0\1k", "0\2lm"}) {
+      for (; !rest.empty(); rest.erase(0, step)) {
+        std::array<iovec, 8> views{};
+        std::string offered;
+        for (const iovec& view : std::span(views).first(outbox.gather_packet(views)))
+          offered.append(static_cast<const char*>(view.iov_base), view.iov_len);
+        REQUIRE(offered == rest);
+        outbox.sent(std::min(step, rest.size()), pool);
+      }
+    }
+    CHECK(outbox.empty());
+  }
+}
+
 TEST_CASE("bytes and shared payloads leave in their order, however little the socket takes") {
   for (const std::size_t views : {1U, 2U, 8U}) {
     for (std::size_t step = 1; step < 40; ++step) {

@@ -13,7 +13,7 @@ namespace {
 
 using mqtt::ReasonCode;
 
-constexpr Milliseconds kShortLife = 10s;     // A takeover this soon suggests a shared client id.
+constexpr Milliseconds kShortLife = 10s;     // A connection that ends this soon suggests a fault.
 constexpr std::size_t kComparedBytes = 256;  // The payload bytes that note_echo() compares.
 
 std::string_view client_or_host(const Connection& connection) {
@@ -119,6 +119,23 @@ void note_loss(Step& step, const Connection& connection, std::string_view cause)
   if (connection.origin->admin) return;
   step.record_problem(
       {ProblemKind::reconnects, connection.client_id, connection.origin->address, cause});
+}
+
+// lwIP speaks MQTT 3.1.1 over TCP, and always asks for a clean session.
+void note_hangup(Step& step, const Connection& connection) {
+  constexpr std::uint64_t kSegmentBytes = 536;  // The default segment size of lwIP.
+  constexpr std::uint64_t kTopicBytes = 64;     // An estimate, because only payloads are counted.
+  const Origin& origin = *connection.origin;
+  if (connection.phase != ConnectionPhase::ready || connection.version != mqtt::Version::v311 ||
+      connection.session_expiry_s != 0 || !origin.listener.text().starts_with("mqtt") ||
+      connection.limits->compatibility.separate_packets)
+    return;
+  const bool had_burst =
+      connection.sent_count > 1 &&
+      connection.sent_bytes + connection.sent_count * kTopicBytes > kSegmentBytes;
+  if (had_burst && step.now - origin.opened_at < kShortLife)
+    step.record_problem({ProblemKind::closes_in_burst, connection.client_id, origin.address,
+                         port_of(origin.listener.text())});
 }
 
 bool note_takeover(Step& step, const Connection& earlier, const Connection& next) {

@@ -23,6 +23,8 @@ void note_refusal(Step& step, const Connection& connection, mqtt::ReasonCode rea
                   std::string_view cause);
 // Reports that the connection of an accepted client ended without a normal DISCONNECT.
 void note_loss(Step& step, const Connection& connection, std::string_view cause);
+// Reports a client that has closed its connection as lwIP does when it cannot read a burst.
+void note_hangup(Step& step, const Connection& connection);
 // Reports that `next` takes over the client id of `earlier`. Returns true if it seems to be the
 // same client reconnecting, and false if two devices seem to share the id.
 bool note_takeover(Step& step, const Connection& earlier, const Connection& next);

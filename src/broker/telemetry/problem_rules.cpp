@@ -245,6 +245,11 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "libmosquitto resend such messages after each reconnect.",
      "Include the topic in QoS 1 and 2 messages; for Paho Java, remove offer_topic_aliases from "
      "the listener. Then restart the client without its stored messages."},
+    {Kind::closes_in_burst, "closes_in_burst", 3, 5min, 5min,
+     "Repeatedly closes its connection just after its first messages. The MQTT client of lwIP does "
+     "this if a topic is split between two TCP segments.",
+     "If the device uses lwIP, add 'separate_packets=true' to the listener of port {detail}, and "
+     "restart the broker."},
     {Kind::reconnects, "reconnects", 10, 1min, 2min,
      "Reconnects repeatedly. Its last connection ended: {detail}.",
      "See the reasons: tandemqctl explain {subject argument}", true},

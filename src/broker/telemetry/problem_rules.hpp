@@ -80,6 +80,7 @@ enum class ProblemKind : std::uint8_t {
   tls_mismatch,
   tls_failed,
   unknown_topic_alias,
+  closes_in_burst,
   reconnects,
   keep_alive_timeout,
   half_open,

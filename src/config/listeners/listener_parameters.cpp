@@ -78,7 +78,7 @@ Result<void> parse_socket_mode(std::uint32_t& mode, std::string_view value) {
   return failure("'{}', expected octal digits up to 0777, such as 0660", value);
 }
 
-enum class Transport : std::uint8_t { any, ip, unix_socket, websocket };
+enum class Transport : std::uint8_t { any, ip, tcp, unix_socket, websocket };
 
 // Adds an override of the setting `key`. Fails if the setting would not accept the value.
 Result<void> add_limit(ListenerConfig& to, const char* key, std::string value) {
@@ -210,6 +210,11 @@ constexpr Parameter kParameters[] = {
     {"max_qos", false, limit<10>},
     {"versions", false,
      [](ListenerConfig& to, std::string value) { return parse_versions(to.versions, value); }},
+    {"separate_packets", false,
+     [](ListenerConfig& to, std::string value) {
+       return parse_true_or_false(to.compatibility.separate_packets, value);
+     },
+     Transport::tcp},
     {"offer_topic_aliases", false,
      [](ListenerConfig& to, std::string value) {
        return parse_true_or_false(to.compatibility.offer_topic_aliases, value);
@@ -253,6 +258,8 @@ bool fits(const Parameter& parameter, const ListenerConfig& listener) {
       return true;
     case Transport::ip:
       return !is_unix;
+    case Transport::tcp:
+      return !is_unix && !listener.websocket;
     case Transport::unix_socket:
       return is_unix;
     case Transport::websocket:
@@ -275,7 +282,8 @@ Result<void> parse_parameter(std::string_view pair, ListenerConfig& listener,
   if (known->needs_tls && !listener.tls) return refused("is a parameter of mqtts:// and wss://");
   if (!fits(*known, listener))
     return refused(listener.scheme == "https" ? "is a parameter of listeners, not of admin.http"
-                   : known->transport == Transport::ip ? "is not a parameter of unix://"
+                   : known->transport == Transport::ip  ? "is not a parameter of unix://"
+                   : known->transport == Transport::tcp ? "is a parameter of mqtt:// and mqtts://"
                    : known->transport == Transport::unix_socket
                        ? "is a parameter of unix://"
                        : "is a parameter of ws:// and wss://");

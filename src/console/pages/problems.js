@@ -13,7 +13,7 @@ const ADDRESS = /^\[?[\da-f]+[.:][\da-f.:\]]+$/i;
 // The kinds whose subject can be a client id, and those that endanger all clients.
 const OF_CLIENTS = new RegExp('^(queue_|sink_|loop|shared_client_id|login_failed|refused|reconnects|keep_alive|half_open'
   + '|bad_|device_|denied|rate_limited|unacknowledged|slow_reader|too_large|untrusted_bridge'
-  + '|orphaned_session|filter_mismatch|publisher_blocked|pubrel_ignored|unknown_topic_alias)');
+  + '|orphaned_session|filter_mismatch|publisher_blocked|pubrel_ignored|unknown_topic_alias|closes_in_burst)');
 const SEVERE = new RegExp('^(no_primary|no_standby|disk_|store_damaged|certificate_expired|two_primary|standby_not_ready'
   + '|standby_behind|unreachable|port_blocked|vip_conflict|set_aside|tls_file_expired)');
 // The page on which a kind of problem is solved.

@@ -194,7 +194,7 @@ constexpr Option kOptions[] = {
         "memory_limit",
         "see memory.message_cache_bytes, and MemoryMax= of the systemd service for a hard limit.",
         Kind::differs),
-    advised("set_tcp_nodelay", "not needed, it is always on."),
+    custom("set_tcp_nodelay", Scope::global, Value::flag),
     advised("upgrade_outgoing_qos",
             "a message is never sent with a higher QoS than it was published with.", Kind::differs),
 

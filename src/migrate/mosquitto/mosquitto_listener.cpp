@@ -262,6 +262,9 @@ class ListenerTranslator {
   }
 
   Result<void> add_compatibility() {
+    // TCP_NODELAY is always on here, but Mosquitto also writes each packet by itself.
+    if (settings_.global.is_true("set_tcp_nodelay") && !is_unix() && !is_websocket())
+      add("separate_packets", "true");
     if (parse_number<std::uint16_t>(value("max_topic_alias")) > 0U) {
       add("offer_topic_aliases", "true");
       note(Kind::differs,

@@ -216,10 +216,15 @@ void Relay::accept(const Entrance& entrance, Descriptor client) {
   }
   auto socket = connect_to_primary(*primary_);
   if (!socket) return on_verdict(tl::unexpected(socket.error()));
-  connections_.begin(std::move(*socket), std::move(client),
-                     {false, ends->theirs, ends->ours, entrance.index, entrance.rules},
-                     monotonic_now() + connect_timeout_,
-                     [this](const Result<RelayVerdict>& verdict) { on_verdict(verdict); });
+  const ListenerConfig& listener = entrance.sockets->config();
+  auto boundaries = listener.compatibility.separate_packets
+                        ? std::make_unique<PacketBoundaries>(listener.tls.has_value())
+                        : nullptr;
+  connections_.begin(
+      std::move(*socket), std::move(client),
+      {false, ends->theirs, ends->ours, entrance.index, entrance.rules},
+      monotonic_now() + connect_timeout_,
+      [this](const Result<RelayVerdict>& verdict) { on_verdict(verdict); }, std::move(boundaries));
 }
 
 // The probe finds out whether a failure lasts, and reports its cause.

@@ -1,6 +1,7 @@
 #include "net/relay/relay_connections.hpp"
 
 #include "net/listener_sockets.hpp"
+#include "net/outbox.hpp"
 #include "net/relay/relayed_client.hpp"
 
 #include <cerrno>
@@ -25,6 +26,24 @@ constexpr const char* kRelayNotWatched = "the kernel cannot watch another socket
 // A failure only costs speed or memory.
 void set_relay_option(const Descriptor& socket, int level, int name, int value) {
   ::setsockopt(socket.number(), level, name, &value, sizeof(value));
+}
+
+// Sends the first packets of `bytes` with one write each, and returns a result like that of send().
+// An incomplete packet is left for the next call, unless it is the first one.
+ssize_t send_separately(int socket, ByteView bytes, PacketBoundaries& boundaries) {
+  ssize_t total = 0;
+  for (std::size_t writes = 0; writes < kSeparateWritesMax && !bytes.empty(); ++writes) {
+    const std::size_t rest = boundaries.rest(bytes);
+    const bool is_whole = rest <= bytes.size();
+    if (!is_whole && total > 0) break;
+    const ssize_t sent = ::send(socket, bytes.data(), is_whole ? rest : bytes.size(),
+                                MSG_NOSIGNAL | (is_whole ? MSG_EOR : MSG_MORE));
+    if (sent < 0) return total > 0 ? total : sent;
+    boundaries.advance(bytes.substr(0, static_cast<std::size_t>(sent)));
+    bytes.remove_prefix(static_cast<std::size_t>(sent));
+    total += sent;
+  }
+  return total;
 }
 
 }  // namespace
@@ -52,7 +71,8 @@ RelayConnections::RelayConnections(asio::io_context& io)
 // ---------------------------------------------------------------- handshake
 
 void RelayConnections::begin(Descriptor primary, Descriptor client, RelayHeader header,
-                             Instant deadline, Done done) {
+                             Instant deadline, Done done,
+                             std::unique_ptr<PacketBoundaries> boundaries) {
   if (client) {
     set_relay_option(client, IPPROTO_TCP, TCP_NODELAY, 1);
     ++setups_[header.listener];
@@ -62,6 +82,7 @@ void RelayConnections::begin(Descriptor primary, Descriptor client, RelayHeader 
   Connection& connection = connections_[id];
   connection.ends[kPrimary].socket = std::move(primary);
   connection.ends[kClient].socket = std::move(client);
+  connection.ends[kClient].boundaries = std::move(boundaries);
   connection.setup = std::make_unique<Setup>(Setup{std::move(header), std::move(done)});
   connection.deadline = deadline;
   if (!watch(id, connection)) end_setup(id, failure(kRelayNotWatched));
@@ -139,7 +160,9 @@ void RelayConnections::copy(Connection& connection, std::size_t from) {
   const ssize_t size = ::recv(input, buffer_.data(), buffer_.size(), MSG_PEEK);
   if (size < 0 && must_retry_later()) return;
   if (size > 0) {
-    ssize_t sent = ::send(output, buffer_.data(), static_cast<std::size_t>(size), MSG_NOSIGNAL);
+    const ByteView bytes(buffer_.data(), static_cast<std::size_t>(size));
+    ssize_t sent = target.boundaries ? send_separately(output, bytes, *target.boundaries)
+                                     : ::send(output, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent < 0 && must_retry_later()) sent = 0;
     // The target's input is still passed on: it may end with a DISCONNECT that cancels the will.
     if (sent < 0) {

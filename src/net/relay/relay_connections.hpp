@@ -9,6 +9,7 @@
 #include "base/time.hpp"
 #include "net/hub_loop.hpp"
 #include "net/poller.hpp"
+#include "net/relay/packet_boundaries.hpp"
 #include "net/relay/relay_protocol.hpp"
 #include "os/descriptor.hpp"
 #include "os/entropy.hpp"
@@ -44,9 +45,10 @@ class RelayConnections {
   void set_keys(RelayKeys keys) { keys_ = std::move(keys); }  // Call it before begin().
   // Starts the handshake on `primary`, which may still be connecting, and calls `done` at its end
   // or at the first sweep() after `deadline`. Relays `client`, which is empty for a probe, if the
-  // primary accepts it, and otherwise closes both sockets.
-  void begin(Descriptor primary, Descriptor client, RelayHeader header, Instant deadline,
-             Done done);
+  // primary accepts it, and otherwise closes both sockets. With `boundaries`, each packet for the
+  // client begins a TCP segment.
+  void begin(Descriptor primary, Descriptor client, RelayHeader header, Instant deadline, Done done,
+             std::unique_ptr<PacketBoundaries> boundaries = nullptr);
   // Closes the connections whose handshake is late, or whose client stays after the primary's end.
   void sweep(Instant now);
   void close_all();  // Calls no `done`.
@@ -68,6 +70,7 @@ class RelayConnections {
     Interest interest{};
     bool has_ended = false;  // All input has been read.
     bool is_full = false;    // The socket has no room, so the other end is not read.
+    std::unique_ptr<PacketBoundaries> boundaries{};  // Null unless the output is separated.
   };
   struct Setup {
     enum class Step : std::uint8_t { connecting, greeting, response };

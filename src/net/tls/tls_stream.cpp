@@ -30,10 +30,11 @@ bool should_retry(int error) {
 // Returns the next bytes to encrypt. After an incomplete write these are at least as many as
 // before, because OpenSSL has already made a record of them.
 std::span<const char> next_payload(Outbox& outbox, WebSocketOutput* frames, PendingPool& pool,
-                                   std::span<char> buffer) {
+                                   std::span<char> buffer, bool separates) {
   std::array<iovec, 64> views;
-  const std::size_t count =
-      frames == nullptr ? outbox.gather(views) : frames->gather(outbox, pool, views);
+  const std::size_t count = frames != nullptr ? frames->gather(outbox, pool, views)
+                            : separates       ? outbox.gather_packet(views)
+                                              : outbox.gather(views);
   const auto* const first = static_cast<const char*>(views[0].iov_base);
   if (views[0].iov_len >= buffer.size()) return {first, buffer.size()};
   std::size_t size = 0;
@@ -160,8 +161,9 @@ struct TlsStream::Pipe {
 
   static int write(BIO* bio, const char* from, int size) {
     BIO_clear_retry_flags(bio);
-    const int socket = static_cast<TlsStream*>(BIO_get_data(bio))->socket_;
-    const ssize_t sent = ::send(socket, from, static_cast<std::size_t>(size), MSG_NOSIGNAL);
+    const auto& stream = *static_cast<TlsStream*>(BIO_get_data(bio));
+    const ssize_t sent = ::send(stream.socket_, from, static_cast<std::size_t>(size),
+                                MSG_NOSIGNAL | (stream.separates_ ? MSG_EOR : 0));
     if (sent < 0 && should_retry(errno)) BIO_set_retry_write(bio);
     return static_cast<int>(sent);
   }
@@ -304,8 +306,11 @@ ClientSocket::ReadResult TlsStream::read(std::span<char> buffer) {
 ClientSocket::SendResult TlsStream::send(Outbox& outbox, WebSocketOutput* frames, PendingPool& pool,
                                          std::uint64_t& bytes_sent) {
   if (stage_ != Stage::open) return ClientSocket::SendResult::failed;
-  while (!(frames == nullptr ? outbox.empty() : frames->empty(outbox))) {
-    const std::span<const char> payload = next_payload(outbox, frames, pool, buffers_.output);
+  for (std::size_t writes = 0; !(frames == nullptr ? outbox.empty() : frames->empty(outbox));
+       ++writes) {
+    if (separates_ && writes == kSeparateWritesMax) return ClientSocket::SendResult::blocked;
+    const std::span<const char> payload =
+        next_payload(outbox, frames, pool, buffers_.output, separates_);
     clear_tls_errors();
     const int size = SSL_write(ssl_.get(), payload.data(), static_cast<int>(payload.size()));
     if (size <= 0) {

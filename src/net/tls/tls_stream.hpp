@@ -57,6 +57,7 @@ class TlsStream {
   // size to `bytes_sent`. `frames` is null without WebSocket.
   ClientSocket::SendResult send(Outbox& outbox, WebSocketOutput* frames, PendingPool& pool,
                                 std::uint64_t& bytes_sent);
+  void separate_packets() { separates_ = true; }  // See ClientSocket.
   bool shut_output();  // Sends close_notify once. Returns false if the socket is full.
   // Returns whether bytes have been read from the socket that OpenSSL has not consumed yet.
   [[nodiscard]] bool holds_input() const { return !held_.empty(); }
@@ -73,6 +74,7 @@ class TlsStream {
   enum class Stage : std::uint8_t { handshaking, open, failed };
 
   Stage stage_ = Stage::handshaking;
+  bool separates_ = false;
   const std::shared_ptr<const TlsContext> context_;
   TlsBuffers& buffers_;
   const int socket_;

@@ -182,6 +182,9 @@ TEST_CASE("parameters that do not fit a listener or each other are refused with 
       {"mqtt://h?versions=4", "versions: '4', expected 3.1, 3.1.1 or 5"},
       {"mqtt://h?versions=", "versions: it is empty"},
       {"mqtt://h?mount_point=a/%2B", "expected the beginning of a topic"},
+      {"ws://h?separate_packets=true", "is a parameter of mqtt:// and mqtts://"},
+      {"mqtt://h?separate_packets=1", "expected false or true"},
+      {"mqtt://h?send_topic_aliases=65536", "expected a number from 0 to 65535"},
       {"mqtt://h?max_qos=3", "expected a number from 0 to 2"},
   };
   for (const Row& row : kRows) {

@@ -70,6 +70,14 @@ TEST_CASE("topic aliases that the file asks for are kept in each direction") {
               "mqtt://[::1]:2?send_topic_aliases=5"});
 }
 
+TEST_CASE("set_tcp_nodelay separates the packets of TCP listeners") {
+  CHECK(urls_of("listener 1 ::1\nlistener 2 ::1\nset_tcp_nodelay true\n") ==
+        Lines{"mqtt://[::1]:1?separate_packets=true", "mqtt://[::1]:2?separate_packets=true"});
+  CHECK(urls_of("set_tcp_nodelay false\nlistener 1 ::1\n") == Lines{"mqtt://[::1]:1"});
+  CHECK(urls_of("set_tcp_nodelay true\nlistener 1 ::1\nprotocol websockets\n") ==
+        urls_of("listener 1 ::1\nprotocol websockets\n"));
+}
+
 TEST_CASE("limits and what else is about one listener stay with it") {
   CHECK(urls_of("listener 1 ::1\nmax_connections 10\nmax_qos 1\nmax_topic_alias 0\n"
                 "listener 2 ::1\nmount_point kitchen/\naccept_protocol_versions 4, 5\n"
