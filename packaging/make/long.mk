@@ -4,7 +4,7 @@
 
 LONG_PARTS := sim scaled pair failovers budgets bench bridges kafka sparkplug machines \
               plant-machines plant-network plant-failures plant-random access containers \
-              kubernetes connections arm64 newest fuzz soak
+              kubernetes connections libraries arm64 newest fuzz soak
 .PHONY: long long-setup $(LONG_PARTS:%=long-%)
 
 # Runs PART, or else all parts in turn. A failed part does not stop the others. With CI set, a
@@ -77,6 +77,9 @@ long-kubernetes:
 	$(call long_tests,kubernetes)
 long-connections:
 	$(call long_tests,connections)
+long-libraries:
+	$(STEP) packaging/install_deps <(printf '%s\n' default-jdk-headless libmqtt-client-java)
+	$(call long_tests,libraries)
 long-arm64:
 	$(STEP) packaging/install_deps <(echo g++-aarch64-linux-gnu)
 	$(STEP) packaging/unpack <(echo qemu-user-static qemu-aarch64-static) $(dir $(TOOLS))

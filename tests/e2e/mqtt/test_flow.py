@@ -4,6 +4,7 @@ import pytest
 
 from support import wire
 from support.client import Client, unique
+from support.ports import free_port
 from support.rule import NEW, OLD, rule
 
 pytestmark = pytest.mark.also_without_net_threads
@@ -101,11 +102,19 @@ def test_client_maximum_is_inclusive(broker, version):
         assert len(client.take().raw) == 120
 
 
+@pytest.fixture(name="aliasing_port")
+def start_aliasing_listener(daemon):
+    port = free_port()
+    daemon(f"--listener=mqtt://127.0.0.1:{port}?send_topic_aliases=10").connected().drop()
+    return port
+
+
 @rule("[MQTT-3.1.2-27] no alias is sent to a client that allows none", NEW)
 @pytest.mark.parametrize("props", [{}, {"topic_alias_max": 0}], ids=["absent", "zero"])
-def test_no_server_alias(broker, version, props):
+def test_no_server_alias(aliasing_port, version, props):
     topic = unique("noalias")
-    with broker.connected(props=props) as client:
+    with Client(aliasing_port) as client:
+        client.connect(props=props)
         client.subscribe(topic)
         for _ in range(3):
             client.publish(topic, b"x")
@@ -114,9 +123,10 @@ def test_no_server_alias(broker, version, props):
 
 @rule("[MQTT-3.1.2-26, 3.3.2-11] aliases stay within the client's maximum and mean what they said",
       NEW)
-def test_server_alias(broker, version):
+def test_server_alias(aliasing_port, version):
     topics = [unique("alias") for _ in range(4)]
-    with broker.connected(props={"topic_alias_max": 2}) as client:
+    with Client(aliasing_port) as client:
+        client.connect(props={"topic_alias_max": 2})
         client.subscribe(*topics)
         known, short = {}, 0
         for topic in topics * 3:
