@@ -162,8 +162,8 @@ def daemon():
     """A function that starts a daemon with the strict profile and options of the test's own."""
     started = []
 
-    def start(*options):
-        started.append(Daemon(options))
+    def start(*options, **how):
+        started.append(Daemon(options, **how))
         return started[-1]
 
     yield start

@@ -174,15 +174,16 @@ class Kafka:
         """Returns the number of partitions of each topic."""
         return {name: len(leaders) for name, leaders in self._metadata()[2].items()}
 
-    def topic(self, stem="plant", partitions=1, configs=None):
+    def topic(self, stem="plant", partitions=1, configs=None, replicas=1):
         """Creates a topic with a unique name, and returns that name."""
         name = self.unique(stem)
-        self.create_topic(name, partitions, configs)
+        self.create_topic(name, partitions, configs, replicas)
         return name
 
-    def create_topic(self, name, partitions=1, configs=None):
+    def create_topic(self, name, partitions=1, configs=None, replicas=1):
         stated = [(key, str(value)) for key, value in (configs or {}).items()]
-        self._administer("create_topics", [(name, partitions, 1, [], stated)], TIMEOUT_MS, False)
+        self._administer("create_topics", [(name, partitions, replicas, [], stated)], TIMEOUT_MS,
+                         False)
         self._await_partitions(name, partitions)
 
     def add_partitions(self, topic, total):

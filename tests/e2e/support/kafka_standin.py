@@ -1,4 +1,4 @@
-"""A stand-in for Apache Kafka with one broker. Unlike the mock cluster of librdkafka, it fences
+"""A stand-in for Apache Kafka 4. Unlike the mock cluster of librdkafka, it fences
 producers and hides open and aborted transactions. bridges/test_kafka_standin.py compares it with a
 real server. It has no group membership, retention or compaction, and never creates a topic unasked.
 
@@ -172,13 +172,38 @@ class Listener:
         return self.counters
 
 
-async def obey(listener, descriptor):
+class Brokers:
+    """The commands for the whole cluster. All other commands go to the first broker's Listener."""
+
+    def __init__(self, cluster, listeners):
+        self.cluster, self.listeners = cluster, dict(zip(cluster.nodes, listeners))
+
+    def __getattr__(self, name):
+        return getattr(self.listeners[1], name)
+
+    async def fail_broker(self, node, silently):
+        self.cluster.down.add(node)
+        await (self.listeners[node].freeze if silently else self.listeners[node].stop)()
+
+    async def restore_broker(self, node):
+        await self.listeners[node].heal()
+        self.cluster.down.discard(node)
+
+    async def configure(self, attributes):
+        assert attributes.keys() <= vars(self.cluster).keys(), attributes
+        vars(self.cluster).update(attributes)
+
+    async def truncate(self, topic, offset):
+        self.cluster.partition((topic, 0)).truncate(offset)
+
+
+async def obey(brokers, descriptor):
     """Executes commands until the socket closes. A command is a line of JSON with the name of a
     method and its arguments; the response is a line of JSON with the result."""
     reader, writer = await asyncio.open_connection(sock=socket.socket(fileno=descriptor))
     while line := await reader.readline():
         name, *arguments = json.loads(line)
-        writer.write(json.dumps(await getattr(listener, name)(*arguments)).encode() + b"\n")
+        writer.write(json.dumps(await getattr(brokers, name)(*arguments)).encode() + b"\n")
 
 
 def parse_address(text):
@@ -191,7 +216,9 @@ def parse_options():
     parser.add_argument("address", type=parse_address, metavar="[HOST:]PORT")
     parser.add_argument("topics", nargs="*", metavar="TOPIC:PARTITIONS")
     parser.add_argument("--tls", nargs=2, metavar=("CERTIFICATE", "KEY"))
-    parser.add_argument("--password", help="requires SASL PLAIN with the user sink")
+    parser.add_argument("--password", help="requires SASL PLAIN or SCRAM with the user sink")
+    parser.add_argument("--broker", type=parse_address, metavar="[HOST:]PORT", action="append",
+                        default=[], help="a further broker")
     parser.add_argument("--direct", type=parse_address, metavar="[HOST:]PORT",
                         help="a second listener, without TLS, login and faults")
     parser.add_argument("--control", type=int, metavar="DESCRIPTOR", help="a socket for commands")
@@ -201,7 +228,8 @@ def parse_options():
 
 
 async def main(options):
-    cluster, policy, tls = Cluster(), Policy(options.password), None
+    addresses = [options.address, *options.broker]
+    cluster, policy, tls = Cluster(len(addresses)), Policy(options.password), None
     for topic in options.topics:
         name, partitions = topic.split(":")
         cluster.create_topic(name, int(partitions), {})
@@ -212,14 +240,16 @@ async def main(options):
     def make_session():
         if options.relay:
             return Relay(options.relay, options.address[1])
-        return Session(cluster, policy, options.address)
+        return Session(cluster, policy, addresses)
 
-    listener = Listener(options.address, make_session, policy, tls)
-    await listener.start()
+    listeners = [Listener(address, make_session, policy, tls) for address in addresses]
+    for listener in listeners:
+        await listener.start()
     if direct := options.direct:
-        await Listener(direct, lambda: Session(cluster, Policy(), direct), Policy()).start()
-    await (listener.server.serve_forever() if options.control is None else
-           obey(listener, options.control))
+        await Listener(direct, lambda: Session(cluster, Policy(), [direct] * len(addresses)),
+                       Policy()).start()
+    await (listeners[0].server.serve_forever() if options.control is None else
+           obey(Brokers(cluster, listeners), options.control))
 
 
 if __name__ == "__main__":

@@ -1,15 +1,18 @@
 """How the stand-in for Kafka responds to the requests of one connection."""
 
 import asyncio
+import base64
 import contextlib
+import hashlib
+import hmac
 import inspect
 import io
+import secrets
 
 from support import kafka_standin_wire as wire
 from support.kafka_standin_state import DEFAULT_CONFIGS, check
 from support.kafka_standin_wire import Error, Refusal
 
-NODE = 1
 USER = "sink"
 BEFORE_LOGIN = ("api_versions", "sasl_handshake", "sasl_authenticate")
 API_OF = {(api.key, version): api for api in wire.APIS.values() for version in api.versions}
@@ -38,6 +41,35 @@ class Policy:
               Error.CONCURRENT_TRANSACTIONS)
 
 
+def plain_login(password):
+    """Receives the client's message, and returns the last response, or None to refuse the login."""
+    message = yield
+    return "" if message.split("\0")[1:] == [USER, password] else None
+
+
+def scram_login(password, digest):
+    """Works like plain_login(), and yields a challenge. Like Kafka 4, it requires the exact nonce."""
+    first = (yield).removeprefix("n,,")
+    user, nonce = (field[2:] for field in first.split(","))
+    nonce, salt, rounds = nonce + secrets.token_hex(), secrets.token_bytes(), 4096
+    challenge = f"r={nonce},s={base64.b64encode(salt).decode()},i={rounds}"
+    final, proof = (yield challenge).split(",p=")
+    salted = hashlib.pbkdf2_hmac(digest, password.encode(), salt, rounds)
+    client_key, server_key = (hmac.digest(salted, name, digest)
+                              for name in (b"Client Key", b"Server Key"))
+    transcript = f"{first},{challenge},{final}".encode()
+    signature = hmac.digest(hashlib.new(digest, client_key).digest(), transcript, digest)
+    proved = bytes(left ^ right for left, right in zip(base64.b64decode(proof), signature))
+    if (user, final, proved) != (USER, f"c=biws,r={nonce}", client_key):
+        return None
+    return "v=" + base64.b64encode(hmac.digest(server_key, transcript, digest)).decode()
+
+
+LOGINS = {"PLAIN": plain_login,
+          "SCRAM-SHA-256": lambda password: scram_login(password, "sha256"),
+          "SCRAM-SHA-512": lambda password: scram_login(password, "sha512")}
+
+
 def attempt(function, *arguments, otherwise=None):
     """Returns an error code, and the function's result or `otherwise`."""
     try:
@@ -54,8 +86,10 @@ class Session:
     """Has a method for each request of wire.APIS, which takes the fields of the request and returns
     those of the response. A 0 at the start or the end of a response is the throttle time."""
 
-    def __init__(self, cluster, policy, address):
-        self.cluster, self.policy, self.address = cluster, policy, address
+    def __init__(self, cluster, policy, addresses):
+        self.cluster, self.policy = cluster, policy
+        self.addresses = dict(zip(cluster.nodes, addresses))
+        self.login = None  # A generator of LOGINS.
         self.is_logged_in = policy.password is None
         self.is_over = False  # The connection ends after the current response.
 
@@ -93,33 +127,45 @@ class Session:
     def sasl_handshake(self, mechanism):
         if self.is_logged_in:
             return Error.ILLEGAL_SASL_STATE, []
-        self.is_over = mechanism != "PLAIN"
-        return Error.UNSUPPORTED_SASL_MECHANISM if self.is_over else Error.NONE, ["PLAIN"]
+        self.is_over = mechanism not in LOGINS
+        if self.is_over:
+            return Error.UNSUPPORTED_SASL_MECHANISM, list(LOGINS)
+        self.login = LOGINS[mechanism](self.policy.password)
+        next(self.login)
+        return Error.NONE, list(LOGINS)
 
     def sasl_authenticate(self, message):
-        self.is_logged_in = message.decode().split("\0")[1:] == [USER, self.policy.password]
-        if self.is_logged_in:
-            return Error.NONE, None, b""
+        try:
+            return Error.NONE, None, self.login.send(message.decode()).encode()
+        except StopIteration as end:
+            if end.value is not None:
+                self.is_logged_in = True
+                return Error.NONE, None, end.value.encode()
         self.is_over = True
         return Error.SASL_AUTHENTICATION_FAILED, "Authentication failed: wrong password", b""
 
     def metadata(self, names, _may_create):
+        live = self.cluster.live(self.cluster.nodes)
+
         def partitions(name):
-            count = len(self._topic(name, "describe").partitions)
-            return [(Error.NONE, index, NODE, [NODE], [NODE]) for index in range(count)]
+            topic = self._topic(name, "describe")
+            return [(Error.NONE, index, live[0], topic.replicas, self.cluster.live(topic.replicas))
+                    for index in range(len(topic.partitions))]
 
         topics = []
         for name in self.cluster.topics if names is None else names:
             error, rows = attempt(partitions, name, otherwise=[])
             if not error or names is not None:
                 topics.append((error, name, False, rows))
-        return 0, [(NODE, *self.address, None)], "stand-in", NODE, topics
+        brokers = [(node, *self.addresses[node], None) for node in live]
+        return 0, brokers, "stand-in", live[0], topics
 
     def find_coordinator(self, name, is_transactional_id):
         kind = "transactional_id" if is_transactional_id else "group"
         if error := error_of(self.policy.authorize, kind, name, "describe"):
             return 0, error, None, -1, "", -1
-        return 0, Error.NONE, None, NODE, *self.address
+        node = self.cluster.live(self.cluster.nodes)[0]
+        return 0, Error.NONE, None, node, *self.addresses[node]
 
     # Writing
 
@@ -127,6 +173,7 @@ class Session:
         def write(place, batch):
             self.policy.authorize("transactional_id", transactional_id, "write")
             self.policy.authorize("topic", place[0], "write")
+            check(acks in (-1, 1) or not self.cluster.checks_acks, Error.INVALID_REQUIRED_ACKS)
             return self.cluster.write(place, batch, transactional_id)
 
         assert acks != 0, "the stand-in responds to every request"
@@ -229,10 +276,8 @@ class Session:
     def create_topics(self, topics, _timeout_ms, validate_only):
         def create(name, partitions, replicas, _assignments, configs):
             self.policy.authorize("topic", name, "create")
-            check(name in self.cluster.topics or replicas in (-1, 1),
-                  Error.INVALID_REPLICATION_FACTOR)
             self.cluster.create_topic(name, 1 if partitions == -1 else partitions, dict(configs),
-                                      validate_only)
+                                      validate_only, max(replicas, 1))
 
         return 0, [(topic[0], error_of(create, *topic), None) for topic in topics]
 

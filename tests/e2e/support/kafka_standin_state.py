@@ -5,11 +5,13 @@ import bisect
 import collections
 import itertools
 import re
+from time import time_ns
 
 from support import kafka_standin_wire as wire
 from support.kafka_standin_wire import Error, Refusal
 
-DEFAULT_CONFIGS = {"cleanup.policy": "delete", "max.message.bytes": "1048588"}
+DEFAULT_CONFIGS = {"cleanup.policy": "delete", "max.message.bytes": "1048588",
+                   "message.timestamp.after.max.ms": "3600000"}
 TRANSACTION_TIMEOUT_MAX_MS = 900_000
 REMEMBERED_BATCHES = 5  # For each producer and partition, to recognize a repeat.
 
@@ -108,9 +110,15 @@ class Partition:
         self.start = max(self.start, offset)
         del self.batches[:self._index_of(self.start)]
 
+    def truncate(self, offset):
+        """Loses the batches from `offset` on, as an unclean leader election does."""
+        del self.batches[self._index_of(offset):]
+        self.end, self.producers = offset, {}
+
 
 class Topic:
-    def __init__(self, partitions, configs):
+    def __init__(self, partitions, configs, replicas):
+        self.replicas = replicas  # The ids of the brokers, which are the same for each partition.
         self.partitions = [Partition() for _ in range(partitions)]
         self.configs = configs  # Only those that were stated.
         self.group_offsets = {}  # The offset and its metadata, by group and partition index.
@@ -132,10 +140,15 @@ class Producer:
 
 
 class Cluster:
-    """One broker, which leads and coordinates everything. A `place` is a topic's name and the index
-    of a partition. The methods raise Refusal."""
+    """The brokers share this state, and the first one that is up leads and coordinates everything.
+    A `place` is a topic's name and the index of a partition. The methods raise Refusal."""
 
-    def __init__(self):
+    def __init__(self, size=1):
+        self.nodes, self.down = range(1, size + 1), set()  # The ids of brokers.
+        self.min_in_sync = 2 if size > 2 else 1
+        self.has_zookeeper = False  # Only KRaft places replicas on brokers that are down.
+        self.checks_acks = True  # Another server than Kafka might accept any `acks`.
+        self.clock_ahead_ms = 0
         self.topics = {}
         self.producers = {}  # By transactional id.
         self.producer_ids = itertools.count(1000)
@@ -144,6 +157,9 @@ class Cluster:
     def _announce_change(self):
         self.changed.set()
         self.changed = asyncio.Event()
+
+    def live(self, nodes):
+        return [node for node in nodes if node not in self.down]
 
     def topic(self, name):
         check(name in self.topics, Error.UNKNOWN_TOPIC_OR_PARTITION)
@@ -157,13 +173,15 @@ class Cluster:
         check(self.has(place), Error.UNKNOWN_TOPIC_OR_PARTITION)
         return self.topics[place[0]].partitions[place[1]]
 
-    def create_topic(self, name, partitions, configs, validate_only=False):
+    def create_topic(self, name, partitions, configs, validate_only=False, replicas=1):
         check(re.fullmatch(r"[A-Za-z0-9._-]{1,249}", name) and name not in (".", ".."),
               Error.INVALID_TOPIC)
         check(name not in self.topics, Error.TOPIC_ALREADY_EXISTS)
         check(partitions > 0, Error.INVALID_PARTITIONS)
+        usable = self.live(self.nodes) + ([] if self.has_zookeeper else sorted(self.down))
+        check(replicas <= len(usable), Error.INVALID_REPLICATION_FACTOR)
         if not validate_only:
-            self.topics[name] = Topic(partitions, configs)
+            self.topics[name] = Topic(partitions, configs, usable[:replicas])
 
     def delete_topic(self, name):
         check(self.topics.pop(name, None), Error.UNKNOWN_TOPIC_OR_PARTITION)
@@ -179,6 +197,11 @@ class Cluster:
         partition, topic = self.partition(place), self.topic(place[0])
         header = wire.header_of(batch)
         check(len(batch) <= int(topic.config("max.message.bytes")), Error.MESSAGE_TOO_LARGE)
+        check(len(self.live(topic.replicas)) >= min(self.min_in_sync, len(topic.replicas)),
+              Error.NOT_ENOUGH_REPLICAS)
+        lead_ms = header.max_time - time_ns() // 10**6 - self.clock_ahead_ms
+        check(lead_ms <= int(topic.config("message.timestamp.after.max.ms")),
+              Error.INVALID_TIMESTAMP)
         if "compact" in topic.config("cleanup.policy"):
             check(None not in (key for _, _, key in wire.records_of(batch)), Error.INVALID_RECORD)
         if header.attributes & wire.TRANSACTIONAL:
