@@ -62,16 +62,19 @@ enum class SinkReport : std::uint8_t {
   unsubscribed,     // The broker refuses a subscription, or grants QoS 0 only.
   refused_rows,     // The table of refused rows is not empty.
   not_reading,      // Records from Kafka wait.
+  few_replicas,     // The sink's own topics in Kafka have too few replicas.
   fenced,           // Another producer has used the sink's transactional id.
+  clock,            // Messages had times in the future, and got the current time.
   refused_records,  // Kafka has refused records for good; they are kept in another topic.
   skipped,          // The sink has left out messages or records.
 };
 // The number of SinkReport values that are states. The later ones are events.
-inline constexpr std::size_t kSinkStates = 4;
+inline constexpr std::size_t kSinkStates = 5;
 // The KIND of each SinkReport, which is also the name of its problem.
-inline constexpr std::array<std::string_view, 7> kSinkReports = {
-    "sink_stalled", "sink_unsubscribed",    "sink_refused_rows", "sink_not_reading",
-    "sink_fenced",  "sink_refused_records", "sink_skipped"};
+inline constexpr std::array<std::string_view, 9> kSinkReports = {
+    "sink_stalled",     "sink_unsubscribed",    "sink_refused_rows",
+    "sink_not_reading", "sink_few_replicas",    "sink_fenced",
+    "sink_clock",       "sink_refused_records", "sink_skipped"};
 
 inline constexpr std::string_view kPositionProperty = "tandemq-position";
 inline constexpr std::size_t kPositionSizeMax = 256;  // Bytes of payload.

@@ -140,10 +140,17 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Records from Kafka wait for this sink: {detail}.",
      "Fix the cause; the sink then continues by itself. Until then the records stay in Kafka, as "
      "long as its retention allows."},
+    {Kind::sink_few_replicas, "sink_few_replicas", 1, 1min, 1min,
+     "The failure of one Kafka broker may stop this sink: {detail}.",
+     "Add replicas with kafka-reassign-partitions: docs/guides/kafka.md, 'Replicas'."},
     {Kind::sink_fenced, "sink_fenced", 3, 15min, 15min,
      "Kafka repeatedly fences this sink: {detail}.",
      "Give each pair that writes to this Kafka its own 'site' in kafka.conf. If each has one, "
      "find out why transactions take longer than their timeout."},
+    {Kind::sink_clock, "sink_clock", 1, 1min, 24h,
+     "This sink gives records the current time: {detail}.",
+     "Check the system clocks; the broker's clock stays ahead after they are set back. The header "
+     "tandemq-published has the original time: docs/guides/kafka.md, 'Timestamps'."},
     {Kind::sink_refused_records, "sink_refused_records", 1, 1min, 24h,
      "Kafka has permanently refused some records from this sink: {detail}.",
      "Read them in the topic that keeps them, and fix the cause: docs/guides/kafka.md, 'Refused "

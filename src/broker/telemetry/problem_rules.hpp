@@ -50,7 +50,9 @@ enum class ProblemKind : std::uint8_t {
   sink_unsubscribed,      // The same.
   sink_refused_rows,      // The same.
   sink_not_reading,       // The same.
+  sink_few_replicas,      // The same.
   sink_fenced,            // The same.
+  sink_clock,             // The same.
   sink_refused_records,   // The same.
   sink_skipped,           // The same.
   sink_backlog,           // The client id of a sink whose queue is old and does not shrink.

@@ -260,7 +260,7 @@ groups:
       - alert: TandemqSinkFailing
         expr: >-
           tandemq_problems{kind=~"sink_stalled|sink_not_reading|sink_fenced|sink_unsubscribed"} > 0
-          or tandemq_problems{kind=~"sink_backlog|standby_sink"} > 0
+          or tandemq_problems{kind=~"sink_backlog|sink_few_replicas|standby_sink"} > 0
         for: 2m
         labels: {severity: warning}
         annotations:
