@@ -84,10 +84,26 @@ Result<void> try_read(const Settings& settings, const std::string& topic) {
   return {};
 }
 
+// Some readers deliver aborted records, so no record may reach a topic that has readers. The topic
+// of the position has none, and shows first whether the server refuses the probe as Kafka does.
+void check_write_rights(const Settings& settings, const Names& names, Checklist& list) {
+  const bool is_harmless = probe_write(settings, names.id).value_or(false);
+  for (const std::string& topic : written_topics(settings, names)) {
+    if (topic == names.id) continue;
+    const std::string subject = "the right to write to " + topic;
+    const Result<bool> tested = is_harmless ? probe_write(settings, topic) : false;
+    if (tested && !*tested) {
+      list.leave_out(subject, "the server might store a test record");
+    } else {
+      list.add(subject, tested);
+    }
+  }
+}
+
 // Uses another transactional id than the service, which would otherwise be fenced.
 void check_transactions(const Settings& settings, const Names& names, Checklist& list) {
   constexpr std::string_view kSuffix = ".check";
-  auto producer = Producer::open(settings, names, kSuffix);
+  const auto producer = Producer::open(settings, names, kSuffix);
   if (!settings.exactly_once) {
     if (list.add("find or create the topic " + names.refused_topic, producer))
       list.leave_out("write",
@@ -99,14 +115,9 @@ void check_transactions(const Settings& settings, const Names& names, Checklist&
                 producer))
     return;
   list.add("read the position in " + names.id, (*producer)->read_position());
-  std::vector<std::string> topics = out_topics(settings);
-  topics.insert(topics.end(), {names.id, names.refused_topic});
-  for (const std::string& topic : topics) {
-    const auto written =
-        producer ? (*producer)->try_write(topic) : tl::unexpected(producer.error());
-    if (!list.add(fmt::format("write to {} in a transaction that is aborted", topic), written))
-      producer = Producer::open(settings, names, kSuffix);
-  }
+  list.add(fmt::format("write to {} in a transaction that is aborted", names.id),
+           (*producer)->try_transaction());
+  check_write_rights(settings, names, list);
 }
 
 }  // namespace
@@ -120,17 +131,21 @@ int run_check(const Settings& settings) {
     if (list.add("the name of this pair in Kafka" + (named ? " is " + named->site : ""), named))
       names = *named;
   }
-  const auto topics = probe_kafka(settings);
+  const auto topics = probe_kafka(settings, names);
   if (!list.add("log in at Kafka " + settings.servers, topics)) return list.status();
-  for (const auto& [name, count] : *topics) {
-    const std::string size = plural(static_cast<std::uint64_t>(count.value_or(0)), "partition");
-    list.add("the topic " + name + (count ? " has " + size : ""), count);
+  for (const auto& [name, topic] : *topics) {
+    if (names && (name == names->id || name == names->refused_topic)) continue;
+    const auto count = static_cast<std::uint64_t>(topic ? topic->partitions : 0);
+    list.add("the topic " + name + (topic ? " has " + plural(count, "partition") : ""), topic);
   }
   for (const InRoute& route : settings.in)
     if (topics->at(route.topic)) list.add("read " + route.topic, try_read(settings, route.topic));
   if (settings.out.empty()) return list.status();
   if (names && first_error(*topics, out_topics(settings)).empty()) {
     check_transactions(settings, *names, list);
+    if (const std::string few = describe_few_replicas(*topics, settings, *names); !few.empty())
+      list.add("the replicas of the sink's own topics",
+               few + "; add replicas with kafka-reassign-partitions");
   } else {
     list.leave_out("a transaction", "it needs the name of this pair, and all topics of 'out'");
   }

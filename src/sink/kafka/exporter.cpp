@@ -1,5 +1,8 @@
 #include "sink/kafka/exporter.hpp"
 
+#include "base/fmt.hpp"
+#include "base/format.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -13,6 +16,7 @@ constexpr Milliseconds kTransactionInterval = 20ms;                 // Unless a 
 constexpr Milliseconds kSlowTransaction = 4s;  // Twice as long is still within Kafka's timeout.
 constexpr Milliseconds kRetryPauseMin = 250ms;
 constexpr Milliseconds kRetryPauseMax = 4s;
+constexpr Milliseconds kClockSeriesGap = 24h;
 // A confirmation costs the broker a commit, so a position of fewer identities is left as it is.
 constexpr std::size_t kConfirmFrom = 256;
 
@@ -31,6 +35,7 @@ std::size_t erase_front(ExportPosition& position, std::size_t count) {
 
 Exporter::Exporter(bool exactly_once)
     : exactly_once_(exactly_once),
+      loss_watch_(exactly_once),
       queue_(kTransactionMessagesMax),
       batch_max_(kTransactionMessagesMax) {}
 
@@ -80,6 +85,7 @@ void Exporter::on_opened(Result<ExportPosition>&& position, Instant now) {
 }
 
 void Exporter::on_written(Transaction&& transaction, const TransactionResult& result, Instant now) {
+  add_incidents(result, now);
   // On a slow network, a large batch would exceed the timeout at each attempt.
   const bool was_slow = now - began_at_ >= kSlowTransaction;
   if (result.kind == Outcome::committed && !was_slow)
@@ -92,10 +98,23 @@ void Exporter::on_written(Transaction&& transaction, const TransactionResult& re
   } else if (result.kind == Outcome::committed) {
     on_committed(transaction, result);
   } else {
-    return on_failed(std::move(transaction), result, now);
+    on_failed(std::move(transaction), result, now);
   }
-  if (result.kind == Outcome::committed && result.kept > 0)
+}
+
+void Exporter::add_incidents(const TransactionResult& result, Instant now) {
+  const bool is_committed = result.kind == Outcome::committed;
+  for (Incident& loss : loss_watch_.on_written(result.offsets, is_committed))
+    actions_.incidents.push_back(std::move(loss));
+  if (!is_committed) return;
+  if (result.kept > 0)
     actions_.incidents.push_back({mqtt::SinkReport::refused_records, result.text, result.kept});
+  // The broker's clock may stay ahead for good, so only the start of a series is reported.
+  if (result.lead > 0ms && now >= std::exchange(clock_known_until_, now + kClockSeriesGap))
+    actions_.incidents.push_back(
+        {mqtt::SinkReport::clock,
+         fmt::format("the MQTT broker's clock is {} ahead of the sink's system clock",
+                     format_duration(result.lead))});
 }
 
 void Exporter::on_committed(const Transaction& transaction, const TransactionResult& result) {
@@ -137,6 +156,11 @@ void Exporter::on_failed(Transaction&& transaction, const TransactionResult& res
   } else {
     if (result.kind == Outcome::fenced) {
       actions_.incidents.push_back({mqtt::SinkReport::fenced, result.text});
+    } else if (result.kind == Outcome::wrong_time) {
+      // A wrong clock of this machine may also have caused the earlier refusals.
+      refusal_.clear();
+      suspects_ = 0;
+      if (std::exchange(strict_times_, true)) problem_ = result.text;
     } else {
       problem_ = result.text;
     }
@@ -175,6 +199,7 @@ void Exporter::begin_transaction(Instant now) {
   confirming_count_ -= std::min(confirming_count_, erase_front(position_, excess));
   transaction.position = encode_position(position_);
   transaction.refusal = refusal_;
+  transaction.strict_times = strict_times_;
   actions_.write = std::move(transaction);
   phase_ = Phase::writing;
   began_at_ = now;

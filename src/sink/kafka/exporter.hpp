@@ -13,6 +13,9 @@
 // committed. If Kafka refuses a record for good, the batch is bisected until that message is alone,
 // and the message is then kept in the topic of refused records.
 //
+// Kafka also refuses a time that is too far ahead of its clock, so such a message gets the current
+// time. The limit is Kafka's default until Kafka refuses a time, and from then on a strict one.
+//
 // Pure: events and time come in, and poll() says what to do. Owned by an ExportService, and used on
 // the main thread.
 #pragma once
@@ -22,6 +25,7 @@
 #include "sink/kafka/export_position.hpp"
 #include "sink/kafka/incident.hpp"
 #include "sink/kafka/kafka_settings.hpp"
+#include "sink/kafka/topic_state.hpp"
 #include "sink/sink_queue.hpp"
 
 #include <cstddef>
@@ -36,22 +40,27 @@ struct Transaction {
   std::vector<SinkMessage> messages;
   // For each message: whether it is committed already, and must be left out.
   std::vector<bool> repeated;
-  std::string position;  // The encoded position after this transaction.
-  std::string refusal;   // If not empty, the reason to keep the messages as refused records.
+  std::string position;       // The encoded position after this transaction.
+  std::string refusal;        // If not empty, the reason to keep the messages as refused records.
+  bool strict_times = false;  // Whether the strict limit for times in the future applies.
 };
 
 struct TransactionResult {
   enum class Kind : std::uint8_t {
     committed,
     failed,
-    fenced,   // Another producer has taken the transactional id, or the transaction timed out.
-    refused,  // Kafka refuses one of the records for good.
+    fenced,      // Another producer has taken the transactional id, or the transaction timed out.
+    refused,     // Kafka refuses one of the records for good.
+    wrong_time,  // Kafka refuses a time, and bisecting the batch would not help.
   };
   Kind kind{};
   // The error. After a commit, it describes one of the messages that were kept as refused.
   std::string text{};
   bool in_doubt = false;   // Whether the records may be visible in spite of the error.
   std::uint64_t kept = 0;  // The number of messages that were kept as refused.
+  // The furthest that a time was ahead, among the messages that got the current time; or zero.
+  Milliseconds lead{};
+  WrittenOffsets offsets{};
 };
 
 class Exporter {
@@ -89,10 +98,14 @@ class Exporter {
   void begin_transaction(Instant now);
   void on_committed(const Transaction& transaction, const TransactionResult& result);
   void on_failed(Transaction&& transaction, const TransactionResult& result, Instant now);
+  void add_incidents(const TransactionResult& result, Instant now);
   void finish_batch(std::size_t size);
   void pause(Instant now);
 
   const bool exactly_once_;
+  LossWatch loss_watch_;
+  bool strict_times_ = false;  // Whether Kafka has ever refused a time.
+  Instant clock_known_until_;  // Until this time, a replaced time is no new incident.
   SinkQueue queue_;
   std::size_t batch_max_;  // In messages. Shrinks after a timeout, and grows after a quick commit.
   Instant began_at_;       // The start of the last transaction.

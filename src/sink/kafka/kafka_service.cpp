@@ -22,6 +22,8 @@ const std::string& first_of(const std::string& text, const std::string& other) {
 
 std::string log_line_of(const Incident& incident) {
   if (incident.kind == mqtt::SinkReport::fenced) return incident.text + "; starting again.";
+  if (incident.kind == mqtt::SinkReport::clock)
+    return fmt::format("Records get the current time, because {}.", incident.text);
   return fmt::format("{} {}{}: {}.", plural(incident.count, "message"),
                      incident.kind == mqtt::SinkReport::skipped ? "skipped" : "refused",
                      incident.count > 1 ? "; the first" : "", incident.text);
@@ -46,6 +48,7 @@ KafkaService::KafkaService(asio::io_context& io, Settings settings)
   for (const InRoute& route : settings_.in)
     imports_.emplace_back(io, settings_, route,
                           [this](std::vector<Incident>&& all) { on_incidents(std::move(all)); });
+  if (const auto names = names_of(settings_, {})) names_ = *names;
   worker_.start("probe");
 }
 
@@ -63,6 +66,7 @@ void KafkaService::on_link_changed() {
     sink_inform(fmt::format("Connected to the broker at {}.", broker));
     const auto names = names_of(settings_, link_.welcome().cluster);
     name_error_ = names ? "" : names.error().text;
+    if (names) names_ = *names;
     if (names && !settings_.out.empty()) export_.start(*names);
     for (TopicImport& one : imports_)
       if (names) one.start(names->id);
@@ -78,11 +82,12 @@ void KafkaService::on_link_lost() {
 }
 
 void KafkaService::probe() {
-  worker_.post(
-      [this] { asio::post(io_, [this, topics = probe_kafka(settings_)] { on_probed(topics); }); });
+  worker_.post([this, names = names_] {
+    asio::post(io_, [this, topics = probe_kafka(settings_, names)] { on_probed(topics); });
+  });
 }
 
-void KafkaService::on_probed(const Result<Client::Topics>& topics) {
+void KafkaService::on_probed(const Result<Topics>& topics) {
   const auto error_of = [&](const std::vector<std::string>& names) {
     return names.empty() ? "" : topics ? first_error(*topics, names) : topics.error().text;
   };
@@ -90,11 +95,20 @@ void KafkaService::on_probed(const Result<Client::Topics>& topics) {
   in_probe_error_ = error_of(in_topics(settings_));
   auto route = settings_.in.begin();
   for (auto one = imports_.begin(); topics && one != imports_.end(); ++one, ++route)
-    if (const auto& count = topics->at(route->topic); count || is_missing(count))
-      one->set_partition_count(count.value_or(0));
+    if (const auto& topic = topics->at(route->topic); topic || is_missing(topic))
+      one->set_partition_count(topic ? topic->partitions : 0);
+  if (topics && names_) check_replicas(*topics);
   const bool has_failed = out_probe_error_ != "" || in_probe_error_ != "";
   probe_timer_.wake_in(has_failed ? kFailedProbeInterval : kProbeInterval);
   report_problems();
+}
+
+void KafkaService::check_replicas(const Topics& topics) {
+  absent_replicas_ = describe_absent_replicas(topics, settings_, *names_);
+  const std::string few = describe_few_replicas(topics, settings_, *names_);
+  if (std::exchange(few_replicas_, few) != few && !few.empty())
+    sink_warn(fmt::format("The failure of one Kafka broker may stop the export: {}.", few));
+  link_.report(mqtt::SinkReport::few_replicas, few);
 }
 
 void KafkaService::on_incidents(std::vector<Incident>&& incidents) {
@@ -125,7 +139,10 @@ void KafkaService::tick() {
 
 // The error of a probe comes first: it is the cause, and its text does not vary.
 void KafkaService::report_problems() {
-  std::string out = first_of(out_probe_error_, export_.problem());
+  std::string out = export_.problem();
+  // librdkafka retries a write that lacks replicas, and then reports only a timeout.
+  if (!out.empty() && !absent_replicas_.empty()) out += "; " + absent_replicas_;
+  out = first_of(out_probe_error_, out);
   std::string in = in_probe_error_;
   for (const TopicImport& one : imports_) in = first_of(in, one.problem());
   if (!name_error_.empty()) (settings_.out.empty() ? in : out) = name_error_;

@@ -19,6 +19,7 @@
 
 #include <list>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,7 +37,8 @@ class KafkaService {
   void on_link_changed();
   void on_link_lost();
   void probe();
-  void on_probed(const Result<Client::Topics>& topics);
+  void on_probed(const Result<Topics>& topics);
+  void check_replicas(const Topics& topics);
   void on_incidents(std::vector<Incident>&& incidents);
   void send_incidents();
   void tick();
@@ -52,9 +54,12 @@ class KafkaService {
   WakeTimer probe_timer_;
   WakeTimer tick_timer_;
   bool has_session_ = false;
+  std::optional<Names> names_;   // Unset until the pair's name is known.
   std::string name_error_;       // Why the pair has no name in Kafka; empty if it has one.
   std::string out_probe_error_;  // The errors of the last probe, for each direction.
   std::string in_probe_error_;
+  std::string few_replicas_;  // The findings of the last probe about replicas.
+  std::string absent_replicas_;
   std::string out_problem_;  // The problems that were last logged.
   std::string in_problem_;
   bool is_exporting_ = false;  // Whether the log has said that messages go to Kafka.

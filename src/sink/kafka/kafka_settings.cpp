@@ -192,6 +192,19 @@ std::vector<std::string> in_topics(const Settings& settings) {
   return topics;
 }
 
+std::vector<std::string> own_topics(const Settings& settings, const Names& names) {
+  if (settings.out.empty()) return {};
+  if (!settings.exactly_once) return {names.refused_topic};
+  return {names.id, names.refused_topic};
+}
+
+std::vector<std::string> written_topics(const Settings& settings, const Names& names) {
+  std::vector<std::string> topics = own_topics(settings, names);
+  const std::vector<std::string> out = out_topics(settings);
+  topics.insert(topics.end(), out.begin(), out.end());
+  return topics;
+}
+
 Result<void> check_mqtt_topic(const Settings& settings, std::string_view mqtt_topic) {
   std::string example(mqtt_topic);
   if (const std::size_t key = example.find(kKeyPlaceholder); key != std::string::npos)

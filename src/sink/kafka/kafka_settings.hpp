@@ -54,6 +54,10 @@ Result<Names> names_of(const Settings& settings, std::string_view cluster);
 // Return the topics of Kafka that the `out` or the `in` lines name, each once.
 std::vector<std::string> out_topics(const Settings& settings);
 std::vector<std::string> in_topics(const Settings& settings);
+// Returns the topics that the sink creates for the direction out.
+std::vector<std::string> own_topics(const Settings& settings, const Names& names);
+// Returns the sink's own topics, followed by those of `out`.
+std::vector<std::string> written_topics(const Settings& settings, const Names& names);
 
 // Returns an error if `mqtt_topic`, which may contain kKeyPlaceholder, is not a topic that a sink
 // can publish to, or if an `out` filter could send its messages back to Kafka.

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -17,7 +18,25 @@ namespace {
 
 constexpr std::string_view kMissingTopic = "does not exist in Kafka";
 
+// Versions of librdkafka, as rd_kafka_version() returns them.
+constexpr int kSetupTimeoutSince = 0x01090000;
+constexpr int kCorrectNonceSince = 0x02060100;
+// RD_KAFKA_RESP_ERR__INVALID_DIFFERENT_RECORD, which the headers of older versions lack.
+constexpr int kOtherRecordInvalid = -138;
+
 using ErrorBuffer = std::array<char, 512>;
+
+template <class Element>
+std::span<const Element> elements(const Element* first, int count) {
+  return {first, static_cast<std::size_t>(count)};
+}
+
+bool uses_scram(const rd_kafka_conf_t* conf) {
+  std::array<char, 32> mechanism{};
+  std::size_t size = mechanism.size();
+  rd_kafka_conf_get(conf, "sasl.mechanisms", mechanism.data(), &size);
+  return std::string_view(mechanism.data()).starts_with("SCRAM");
+}
 
 Result<Properties> read_properties(const Settings& settings) {
   if (settings.settings_file.empty()) return Properties();
@@ -37,7 +56,7 @@ std::string stable_part(std::string_view reason) {
   return excerpt(trim(reason.substr(0, reason.rfind("(after "))), 360);
 }
 
-Result<std::int32_t> partitions_of(const rd_kafka_metadata_topic& topic) {
+Result<TopicState> state_of(const rd_kafka_metadata_topic& topic) {
   const std::string name = quote(topic.topic);
   if (topic.err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART)
     return failure("the topic {} {}; create it, or correct kafka.conf", name, kMissingTopic);
@@ -48,7 +67,13 @@ Result<std::int32_t> partitions_of(const rd_kafka_metadata_topic& topic) {
         name);
   if (topic.err != RD_KAFKA_RESP_ERR_NO_ERROR)
     return failure("the topic {} is not available: {}", name, error_text(topic.err));
-  return topic.partition_cnt;
+  TopicState state{topic.partition_cnt};
+  for (const auto& partition : elements(topic.partitions, topic.partition_cnt)) {
+    const bool is_first = &partition == topic.partitions;
+    if (is_first || partition.replica_cnt < state.replicas) state.replicas = partition.replica_cnt;
+    if (is_first || partition.isr_cnt < state.in_sync) state.in_sync = partition.isr_cnt;
+  }
+  return state;
 }
 
 }  // namespace
@@ -60,6 +85,12 @@ struct Client::Callbacks {
     if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION || code == RD_KAFKA_RESP_ERR__SSL) {
       client.login_error_ = fmt::format("the login at Kafka fails ({}); check kafka.settings_file",
                                         stable_part(reason));
+      if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION && client.repeats_nonce_)
+        client.login_error_ += fmt::format(
+            "; if the password is right, the cause is librdkafka {}: Kafka 4 refuses SCRAM from "
+            "versions before 2.6.1, which repeat their nonce; use a newer librdkafka or another "
+            "mechanism",
+            rd_kafka_version_str());
     } else if (code == RD_KAFKA_RESP_ERR__FATAL) {
       client.login_error_ = stable_part(reason);
     } else if (code != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {
@@ -67,14 +98,21 @@ struct Client::Callbacks {
     }
   }
 
-  // After one record has failed, librdkafka purges the others, which says nothing about the cause.
+  // After one record has failed, librdkafka fails the others with codes that hide the cause.
   static void on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
     Client& client = *static_cast<Client*>(opaque);
     const std::lock_guard lock(client.mutex_);
     std::optional<DeliveryError>& first = client.delivery_error_;
-    if (message->err != RD_KAFKA_RESP_ERR_NO_ERROR &&
-        (!first || first->code == RD_KAFKA_RESP_ERR__PURGE_QUEUE))
+    if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
+      const auto range =
+          client.offsets_
+              .try_emplace({message->rkt, message->partition}, OffsetRange{message->offset})
+              .first;
+      range->second.last = std::max(range->second.last, message->offset);
+    } else if (!first || first->code == RD_KAFKA_RESP_ERR__PURGE_QUEUE ||
+               first->code == kOtherRecordInvalid) {
       first = DeliveryError{message->err, rd_kafka_topic_name(message->rkt)};
+    }
   }
 };
 
@@ -92,6 +130,12 @@ Result<std::unique_ptr<Client>> Client::create(const Settings& settings, Role ro
                                        {"socket.keepalive.enable", "true"},
                                        {"socket.nagle.disable", "true"},
                                        {"ssl.endpoint.identification.algorithm", "https"}});
+  const std::string timeout = std::to_string(kServerTimeout.count());
+  // For a transactional producer, librdkafka derives this setting from transaction.timeout.ms.
+  if (std::ranges::count(properties, "transactional.id", &Properties::value_type::first) == 0)
+    properties.emplace_back("socket.timeout.ms", timeout);
+  if (rd_kafka_version() >= kSetupTimeoutSince)
+    properties.emplace_back("socket.connection.setup.timeout.ms", timeout);
   properties.insert(properties.end(), own->begin(), own->end());
   std::unique_ptr<rd_kafka_conf_t, decltype(&rd_kafka_conf_destroy)> conf(rd_kafka_conf_new(),
                                                                           rd_kafka_conf_destroy);
@@ -101,6 +145,7 @@ Result<std::unique_ptr<Client>> Client::create(const Settings& settings, Role ro
         RD_KAFKA_CONF_OK)
       return failure("{}: {}", settings.settings_file, error.data());
   std::unique_ptr<Client> client(new Client(settings.servers));
+  client->repeats_nonce_ = rd_kafka_version() < kCorrectNonceSince && uses_scram(conf.get());
   rd_kafka_conf_set_opaque(conf.get(), client.get());
   rd_kafka_conf_set_error_cb(conf.get(), Callbacks::on_error);
   if (role == Role::producer) rd_kafka_conf_set_dr_msg_cb(conf.get(), Callbacks::on_delivery);
@@ -134,7 +179,7 @@ Client::~Client() {
 }
 
 // librdkafka retries a wrong password until the timeout, so the first attempts are short.
-Result<Client::Topics> Client::describe() {
+Result<Topics> Client::describe() {
   const rd_kafka_metadata_t* metadata = nullptr;
   for (Milliseconds timeout = 300ms; metadata == nullptr; timeout *= 4) {
     const auto code = rd_kafka_metadata(handle_, 0, nullptr, &metadata, to_timeout(timeout));
@@ -145,19 +190,31 @@ Result<Client::Topics> Client::describe() {
   Topics found;
   for (const auto& [name, topic] : topics_)
     found.emplace(name, failure("Kafka does not describe the topic {}", quote(name)));
-  for (const auto& topic :
-       std::span(metadata->topics, static_cast<std::size_t>(metadata->topic_cnt)))
-    found.insert_or_assign(topic.topic, partitions_of(topic));
-  broker_count_ = metadata->broker_cnt;
+  for (const auto& topic : elements(metadata->topics, metadata->topic_cnt))
+    found.insert_or_assign(topic.topic, state_of(topic));
   rd_kafka_metadata_destroy(metadata);
   return found;
 }
 
-Result<void> Client::create_topic(const std::string& name, const Properties& settings) {
-  ErrorBuffer text{};
-  rd_kafka_NewTopic_t* topic = rd_kafka_NewTopic_new(
-      name.c_str(), 1, std::clamp(broker_count_, 1, 3), text.data(), text.size());
-  if (topic == nullptr) return failure(text.data());
+// Kafka lists only the servers that are up, but the others still appear as replicas.
+Result<int> Client::count_servers() {
+  const rd_kafka_metadata_t* metadata = nullptr;
+  const auto code = rd_kafka_metadata(handle_, 1, nullptr, &metadata, to_timeout(kRequestTimeout));
+  if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return failure(explain(code));
+  std::set<std::int32_t> ids;
+  for (const auto& server : elements(metadata->brokers, metadata->broker_cnt))
+    ids.insert(server.id);
+  for (const auto& topic : elements(metadata->topics, metadata->topic_cnt))
+    for (const auto& partition : elements(topic.partitions, topic.partition_cnt))
+      ids.insert(partition.replicas, partition.replicas + partition.replica_cnt);
+  rd_kafka_metadata_destroy(metadata);
+  return static_cast<int>(ids.size());
+}
+
+// Sends one CreateTopics request, and returns an rd_kafka_resp_err_t.
+int Client::request_topic(const std::string& name, int replicas, const Properties& settings) {
+  rd_kafka_NewTopic_t* topic = rd_kafka_NewTopic_new(name.c_str(), 1, replicas, nullptr, 0);
+  if (topic == nullptr) return RD_KAFKA_RESP_ERR__INVALID_ARG;
   for (const auto& [key, value] : settings)
     rd_kafka_NewTopic_set_config(topic, key.c_str(), value.c_str());
   rd_kafka_AdminOptions_t* const options =
@@ -167,26 +224,45 @@ Result<void> Client::create_topic(const std::string& name, const Properties& set
   rd_kafka_queue_t* const queue = rd_kafka_queue_new(handle_);
   rd_kafka_CreateTopics(handle_, &topic, 1, options, queue);
   rd_kafka_event_t* const event = rd_kafka_queue_poll(queue, -1);  // The request has a timeout.
-  std::string error;
-  if (rd_kafka_event_error(event) != RD_KAFKA_RESP_ERR_NO_ERROR) {
-    error = rd_kafka_event_error_string(event);
-  } else {
+  auto code = rd_kafka_event_error(event);
+  if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
     std::size_t count = 0;
     const auto** const results =
         rd_kafka_CreateTopics_result_topics(rd_kafka_event_CreateTopics_result(event), &count);
-    const auto code = count == 1 ? rd_kafka_topic_result_error(*results) : RD_KAFKA_RESP_ERR__FAIL;
-    if (code != RD_KAFKA_RESP_ERR_NO_ERROR && code != RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS)
-      error = error_text(code);
+    code = count == 1 ? rd_kafka_topic_result_error(*results) : RD_KAFKA_RESP_ERR__FAIL;
   }
   rd_kafka_event_destroy(event);
   rd_kafka_queue_destroy(queue);
   rd_kafka_AdminOptions_destroy(options);
   rd_kafka_NewTopic_destroy(topic);
-  if (error.empty()) return {};
+  return code;
+}
+
+// With KRaft, Kafka also places replicas on servers that are down. With ZooKeeper it refuses the
+// request, just as a small cluster does.
+Result<void> Client::create_topic(const std::string& name, int replicas_min,
+                                  const Properties& settings) {
+  int replicas = std::max(replicas_min, kSafeReplicas);
+  int code = request_topic(name, replicas, settings);
+  if (code == RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR ||
+      code == RD_KAFKA_RESP_ERR_POLICY_VIOLATION) {
+    const auto servers = count_servers();
+    if (!servers) return tl::unexpected(servers.error());
+    if (*servers < replicas) {
+      replicas = *servers;
+      code = request_topic(name, replicas, settings);
+    }
+  }
+  if (code == RD_KAFKA_RESP_ERR_NO_ERROR || code == RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS)
+    return {};
   std::string wanted = "one partition";
   for (const auto& [key, value] : settings) append_item(wanted, key + "=" + value);
-  return failure("cannot create the topic {} ({}); grant the right Create, or create it with {}",
-                 quote(name), error, wanted);
+  return failure("cannot create the topic {} with {} ({}); {}, or create it with {}", quote(name),
+                 plural(static_cast<std::uint64_t>(replicas), "replica"), error_text(code),
+                 code == RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR
+                     ? "start the Kafka brokers that are down"
+                     : "grant the right Create",
+                 wanted);
 }
 
 Result<Bounds> Client::bounds(const std::string& topic, std::int32_t partition,
@@ -230,6 +306,14 @@ std::optional<Client::DeliveryError> Client::delivery_error() {
   return delivery_error_;
 }
 
+WrittenOffsets Client::take_offsets() {
+  const std::lock_guard lock(mutex_);
+  WrittenOffsets named;
+  for (const auto& [partition, range] : std::exchange(offsets_, {}))
+    named[{rd_kafka_topic_name(partition.first), partition.second}] = range;
+  return named;
+}
+
 // "Broker: " would make an operator think of the MQTT broker.
 std::string error_text(int code) {
   std::string_view text = rd_kafka_err2str(static_cast<rd_kafka_resp_err_t>(code));
@@ -238,14 +322,8 @@ std::string error_text(int code) {
   return std::string(text);
 }
 
-bool is_missing(const Result<std::int32_t>& topic) {
+bool is_missing(const Result<TopicState>& topic) {
   return !topic && topic.error().text.find(kMissingTopic) != std::string::npos;
-}
-
-std::string first_error(const Client::Topics& topics, const std::vector<std::string>& names) {
-  for (const std::string& name : names)
-    if (const auto& topic = topics.at(name); !topic) return topic.error().text;
-  return {};
 }
 
 Result<void> check_properties(Settings settings) {
@@ -253,8 +331,8 @@ Result<void> check_properties(Settings settings) {
   return Client::create(settings, Client::Role::consumer, {}, {}).map([](const auto&) {});
 }
 
-Result<Client::Topics> probe_kafka(const Settings& settings) {
-  std::vector<std::string> topics = out_topics(settings);
+Result<Topics> probe_kafka(const Settings& settings, const std::optional<Names>& names) {
+  std::vector<std::string> topics = names ? written_topics(settings, *names) : out_topics(settings);
   for (const InRoute& route : settings.in) topics.push_back(route.topic);
   const auto client = Client::create(settings, Client::Role::consumer, {}, topics);
   if (!client) return tl::unexpected(client.error());

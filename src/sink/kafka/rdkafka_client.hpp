@@ -9,6 +9,7 @@
 #include "base/time.hpp"
 #include "sink/kafka/kafka_settings.hpp"
 #include "sink/kafka/record.hpp"
+#include "sink/kafka/topic_state.hpp"
 
 #include <cstdint>
 #include <map>
@@ -24,6 +25,8 @@ struct rd_kafka_topic_s;
 namespace tandemq::kafka {
 
 inline constexpr Milliseconds kRequestTimeout = 5s;
+// A server that has not responded for this long counts as dead, and its successor is looked up.
+inline constexpr Milliseconds kServerTimeout = 10s;
 
 // Converts a timeout for a function of librdkafka.
 constexpr int to_timeout(Milliseconds timeout) {
@@ -33,9 +36,6 @@ constexpr int to_timeout(Milliseconds timeout) {
 class Client {
  public:
   enum class Role : std::uint8_t { producer, consumer };
-
-  // The number of partitions of each topic, or why the topic cannot be used.
-  using Topics = std::map<std::string, Result<std::int32_t>>;
 
   // The first record that Kafka has not accepted.
   struct DeliveryError {
@@ -54,9 +54,9 @@ class Client {
 
   // Connects if necessary, and returns the state of the client's topics.
   Result<Topics> describe();
-  // Creates a topic with one partition and up to three replicas, unless it exists. Call describe()
-  // first.
-  Result<void> create_topic(const std::string& name, const Properties& settings);
+  // Creates a topic with one partition and at least `replicas_min` replicas, unless it exists. The
+  // topic gets fewer than kSafeReplicas only if the whole cluster has fewer servers.
+  Result<void> create_topic(const std::string& name, int replicas_min, const Properties& settings);
   Result<Bounds> bounds(const std::string& topic, std::int32_t partition,
                         std::optional<std::int64_t> time_ms = {});
   // Returns why the connection was refused, if a login or a TLS handshake has failed or the client
@@ -66,6 +66,8 @@ class Client {
   std::string explain(int code);
   // Returns the first failed record of a producer, if there was one. Does not block.
   std::optional<DeliveryError> delivery_error();
+  // Returns the offsets of the records that Kafka has accepted since the last call.
+  WrittenOffsets take_offsets();
 
   [[nodiscard]] rd_kafka_s* handle() const { return handle_; }
   [[nodiscard]] rd_kafka_topic_s* topic(const std::string& name) const { return topics_.at(name); }
@@ -75,29 +77,31 @@ class Client {
 
   explicit Client(std::string servers);
 
+  int request_topic(const std::string& name, int replicas, const Properties& settings);
+  Result<int> count_servers();
+
   const std::string servers_;
   rd_kafka_s* handle_ = nullptr;
   std::map<std::string, rd_kafka_topic_s*> topics_;
-  int broker_count_ = 1;  // As of the last describe().
-  std::mutex mutex_;      // Guards the next three, which the callbacks set.
+  bool repeats_nonce_ = false;  // Whether the login uses SCRAM in a way that Kafka 4 refuses.
+  std::mutex mutex_;            // Guards the members below, which the callbacks set.
   std::string login_error_;
   std::string network_error_;
   std::optional<DeliveryError> delivery_error_;
+  std::map<std::pair<const rd_kafka_topic_s*, std::int32_t>, OffsetRange> offsets_;
 };
 
 // Returns the text of an rd_kafka_resp_err_t, such as "Message size too large".
 std::string error_text(int code);
 
 // Returns whether describe() has found that the topic does not exist.
-bool is_missing(const Result<std::int32_t>& topic);
-
-// Returns the first error among `names`, or an empty text.
-std::string first_error(const Client::Topics& topics, const std::vector<std::string>& names);
+bool is_missing(const Result<TopicState>& topic);
 
 // Returns an error if librdkafka refuses kafka.settings_file. Connects to no server.
 Result<void> check_properties(Settings settings);
 
-// Logs in with a new client, and describes the topics of `out` and `in`. Fences no producer.
-Result<Client::Topics> probe_kafka(const Settings& settings);
+// Logs in with a new client, and describes the topics of `out` and `in`, and with `names` also the
+// sink's own. Fences no producer.
+Result<Topics> probe_kafka(const Settings& settings, const std::optional<Names>& names);
 
 }  // namespace tandemq::kafka

@@ -51,6 +51,11 @@ Result<std::unique_ptr<Consumer>> Consumer::create(const Settings& settings, Opt
                            // Kafka reports the end of a partition only after this wait.
                            {"fetch.wait.max.ms", options.wake ? "100" : "10"},
                            {"fetch.error.backoff.ms", "100"},
+                           // A slow line must carry a whole response within kServerTimeout.
+                           {"max.partition.fetch.bytes", "163840"},
+                           // Kafka may name a successor only after the connection has timed out.
+                           {"topic.metadata.refresh.interval.ms", "5000"},
+                           {"metadata.max.age.ms", "900000"},
                            {"queued.min.messages", share(100'000, 2'000)},
                            {"queued.max.messages.kbytes", share(32'768, 1'024)}};
   if (!options.group.empty()) properties.emplace_back("group.id", options.group);

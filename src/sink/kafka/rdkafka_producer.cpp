@@ -8,6 +8,7 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include <librdkafka/rdkafka.h>
@@ -20,6 +21,9 @@ using ResultKind = TransactionResult::Kind;
 // The open transaction of a dead site holds up all readers of its partitions for this long.
 constexpr Milliseconds kTransactionTimeout = 10s;
 constexpr Milliseconds kWriteTimeout = kTransactionTimeout + 2s;
+// The furthest that a record's time may be ahead. By default, Kafka 4 allows an hour by its clock.
+constexpr Milliseconds kLeadMax = 59min;
+constexpr Milliseconds kStrictLeadMax = 2s;
 constexpr std::size_t kHeadersMax = 100'000;  // See findings/librdkafka_many_headers.sh.
 constexpr std::string_view kPositionKey = "position";
 // librdkafka does not say which topic of a transaction is denied.
@@ -49,7 +53,6 @@ Properties producer_properties(const Settings& settings, const std::string& id) 
   const std::string timeout = std::to_string(kTransactionTimeout.count());
   Properties properties = {{"acks", "all"},
                            {"partitioner", "murmur2_random"},  // As in Kafka's Java client.
-                           {"delivery.report.only.error", "true"},
                            // Kafka applies max.message.bytes to a whole batch.
                            {"batch.size", "262144"},
                            {"retry.backoff.ms", "20"},
@@ -62,6 +65,28 @@ Properties producer_properties(const Settings& settings, const std::string& id) 
     properties.insert(properties.end(), {{"max.in.flight", "1"}, {"message.timeout.ms", timeout}});
   }
   return properties;
+}
+
+// Copies the record to the first partition, with the current time.
+int produce_record(const Client& client, const Record& record, const std::string& topic) {
+  rd_kafka_headers_t* const headers = rd_kafka_headers_new(record.headers.size());
+  for (const auto& [name, value] : record.headers)
+    rd_kafka_header_add(headers, name.data(), std::ssize(name), value.data(), std::ssize(value));
+  const auto code = rd_kafka_producev(
+      client.handle(), RD_KAFKA_VTYPE_RKT, client.topic(topic), RD_KAFKA_VTYPE_PARTITION,
+      std::int32_t{0}, RD_KAFKA_VTYPE_KEY, record.key->data(), record.key->size(),
+      RD_KAFKA_VTYPE_VALUE, record.value.data(), record.value.size(), RD_KAFKA_VTYPE_MSGFLAGS,
+      RD_KAFKA_MSG_F_COPY, RD_KAFKA_VTYPE_HEADERS, headers, RD_KAFKA_VTYPE_END);
+  if (code != RD_KAFKA_RESP_ERR_NO_ERROR) rd_kafka_headers_destroy(headers);
+  return code;
+}
+
+int produce_check(const Client& client, const std::string& topic) {
+  return produce_record(client, {0, 0, "tandemq-check", {}, {}}, topic);
+}
+
+std::string describe_denial(const std::string& topic) {
+  return fmt::format("Kafka denies the right Write on the topic {}; check the ACLs", quote(topic));
 }
 
 // Returns the value of the last committed position in the offsets from `from` up to at least `to`.
@@ -93,12 +118,9 @@ Producer::Producer(const Settings& settings, Names names, std::string id,
 
 Result<std::unique_ptr<Producer>> Producer::open(const Settings& settings, const Names& names,
                                                  std::string_view id_suffix) {
-  std::vector<std::string> topics = out_topics(settings);
-  topics.push_back(names.refused_topic);
-  if (settings.exactly_once) topics.push_back(names.id);
   std::string id = names.id + std::string(id_suffix);
-  auto client =
-      Client::create(settings, Client::Role::producer, producer_properties(settings, id), topics);
+  auto client = Client::create(settings, Client::Role::producer, producer_properties(settings, id),
+                               written_topics(settings, names));
   if (!client) return tl::unexpected(std::move(client.error()));
   std::unique_ptr<Producer> producer(
       new Producer(settings, names, std::move(id), std::move(*client)));
@@ -124,8 +146,9 @@ Result<void> Producer::check_topics() {
       error = topic.error().text;
       if (attempt == 1 && !is_missing(topic)) return failure(error);
       if (attempt > 1) continue;
-      if (auto made = client_->create_topic(name, name == names_.id ? position : refused); !made)
-        return made;
+      auto made = client_->create_topic(name, out_replicas(*topics, settings_),
+                                        name == names_.id ? position : refused);
+      if (!made) return made;
     }
     if (error.empty()) return {};
     if (attempt == kAttempts) return failure(error);
@@ -168,30 +191,25 @@ Result<ExportPosition> Producer::read_position() {
   }
 }
 
-int Producer::produce_message(const SinkMessage& message, const std::string& topic) {
+int Producer::produce_message(const SinkMessage& message, const std::string& topic,
+                              TransactionResult& result) {
   rd_kafka_headers_t* const headers = rd_kafka_headers_new(message.properties.list().size());
-  for_each_header(message, names_.site, [headers](std::string_view name, std::string_view value) {
+  const auto add = [headers](std::string_view name, std::string_view value) {
     rd_kafka_header_add(headers, name.data(), std::ssize(name), value.data(), std::ssize(value));
-  });
+  };
+  std::int64_t time_ms = message.time_ms;
+  if (const Milliseconds lead = Instant{time_ms} - began_at_;
+      lead > (strict_times_ ? kStrictLeadMax : kLeadMax)) {
+    add(mqtt::kPublishedProperty, std::to_string(time_ms));
+    time_ms = began_at_.ms;
+    result.lead = std::max(result.lead, lead);
+  }
+  for_each_header(message, names_.site, add);
   const auto code = rd_kafka_producev(
       client_->handle(), RD_KAFKA_VTYPE_RKT, client_->topic(topic), RD_KAFKA_VTYPE_KEY,
       message.topic.data(), message.topic.size(), RD_KAFKA_VTYPE_VALUE, message.payload.data(),
-      message.payload.size(), RD_KAFKA_VTYPE_TIMESTAMP, message.time_ms, RD_KAFKA_VTYPE_HEADERS,
-      headers, RD_KAFKA_VTYPE_END);
-  if (code != RD_KAFKA_RESP_ERR_NO_ERROR) rd_kafka_headers_destroy(headers);
-  return code;
-}
-
-// Copies the record to the first partition, with the current time.
-int Producer::produce_record(const Record& record, const std::string& topic) {
-  rd_kafka_headers_t* const headers = rd_kafka_headers_new(record.headers.size());
-  for (const auto& [name, value] : record.headers)
-    rd_kafka_header_add(headers, name.data(), std::ssize(name), value.data(), std::ssize(value));
-  const auto code = rd_kafka_producev(
-      client_->handle(), RD_KAFKA_VTYPE_RKT, client_->topic(topic), RD_KAFKA_VTYPE_PARTITION,
-      std::int32_t{0}, RD_KAFKA_VTYPE_KEY, record.key->data(), record.key->size(),
-      RD_KAFKA_VTYPE_VALUE, record.value.data(), record.value.size(), RD_KAFKA_VTYPE_MSGFLAGS,
-      RD_KAFKA_MSG_F_COPY, RD_KAFKA_VTYPE_HEADERS, headers, RD_KAFKA_VTYPE_END);
+      message.payload.size(), RD_KAFKA_VTYPE_TIMESTAMP, time_ms, RD_KAFKA_VTYPE_HEADERS, headers,
+      RD_KAFKA_VTYPE_END);
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) rd_kafka_headers_destroy(headers);
   return code;
 }
@@ -206,7 +224,7 @@ int Producer::add_message(const SinkMessage& message, std::string refusal,
       refusal = "no 'out' line matches its topic any more";
     } else if (message.properties.list().size() >= kHeadersMax) {
       refusal = "it has more properties than librdkafka can read as headers";
-    } else if (const int code = produce_message(message, route->topic);
+    } else if (const int code = produce_message(message, route->topic, result);
                code != RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE) {
       return code;
     } else {
@@ -218,7 +236,8 @@ int Producer::add_message(const SinkMessage& message, std::string refusal,
         fmt::format("the topic {} keeps a message to '{}' of {}, because {}", names_.refused_topic,
                     excerpt(message.topic, 120), format_bytes(message.payload.size()), refusal);
   for (const Record& part : split_refused(message, names_.site, refusal))
-    if (const int code = produce_record(part, names_.refused_topic); code != 0) return code;
+    if (const int code = produce_record(*client_, part, names_.refused_topic); code != 0)
+      return code;
   return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
 
@@ -239,6 +258,23 @@ TransactionResult Producer::failure_of(int code, std::string_view detail) {
           is_timeout || detail.empty() ? client_->explain(code) : excerpt(detail, 400)};
 }
 
+// The records of the sink's own topics have the current time, so a refusal of their time shows that
+// the clocks differ. `topic` is empty if librdkafka does not name the topic.
+TransactionResult Producer::refusal_of(int code, const std::string& topic) const {
+  const bool is_time = code == RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP;
+  if (is_time && (!strict_times_ || topic == names_.id || topic == names_.refused_topic))
+    return {ResultKind::wrong_time,
+            "Kafka refuses the current time, so the clock of this machine or that of Kafka is "
+            "wrong; synchronise both"};
+  if (topic == names_.id)
+    return {ResultKind::failed,
+            fmt::format("Kafka refuses the position in {} ({})", quote(topic), error_text(code))};
+  return {ResultKind::refused,
+          fmt::format("Kafka refuses it{} ({}){}",
+                      topic.empty() ? "" : " for the topic " + quote(topic), error_text(code),
+                      is_time ? "; check the clocks, and the topic's limits for timestamps" : "")};
+}
+
 // Waits until Kafka has all records. `produce_code` is the error of adding them, if there was one.
 TransactionResult Producer::flush(int produce_code) {
   // After a refusal, librdkafka holds later batches until they time out, so the wait is in slices.
@@ -250,9 +286,7 @@ TransactionResult Producer::flush(int produce_code) {
   }
   if (const auto undelivered = client_->delivery_error()) {
     code = undelivered->code;
-    if (is_refused_for_good(code) && undelivered->topic != names_.id)
-      return {ResultKind::refused, fmt::format("Kafka refuses it for the topic {} ({})",
-                                               quote(undelivered->topic), error_text(code))};
+    if (is_refused_for_good(code)) return refusal_of(code, undelivered->topic);
   }
   if (code == RD_KAFKA_RESP_ERR_NO_ERROR) return {ResultKind::committed};
   if (!settings_.exactly_once) return failure_of(code, {});
@@ -262,11 +296,19 @@ TransactionResult Producer::flush(int produce_code) {
     return failure_of(code, {});
   TransactionResult result = failure_of(state.code, state.text);
   if (is_refused_for_good(state.code) && result.kind == ResultKind::failed)
-    result = {ResultKind::refused, fmt::format("Kafka refuses it ({})", error_text(state.code))};
+    result = refusal_of(state.code, {});
   return result;
 }
 
 TransactionResult Producer::write(const Transaction& transaction) {
+  began_at_ = to_instant(std::chrono::system_clock::now());
+  strict_times_ = transaction.strict_times;
+  TransactionResult result = transact(transaction);
+  result.offsets = client_->take_offsets();
+  return result;
+}
+
+TransactionResult Producer::transact(const Transaction& transaction) {
   if (settings_.exactly_once)
     if (const CallResult begun(rd_kafka_begin_transaction(client_->handle())); begun.code != 0)
       return failure_of(begun.code, begun.text);
@@ -274,15 +316,22 @@ TransactionResult Producer::write(const Transaction& transaction) {
   // The position goes first, so that one request adds its partition and those of the messages.
   int code =
       settings_.exactly_once
-          ? produce_record({0, 0, std::string(kPositionKey), transaction.position, {}}, names_.id)
+          ? produce_record(*client_, {0, 0, std::string(kPositionKey), transaction.position, {}},
+                           names_.id)
           : 0;
+  // A message may be blamed for its time only after Kafka has accepted the time of the position.
+  if (strict_times_ && transaction.messages.size() == 1)
+    if (TransactionResult flushed = flush(code); flushed.kind != ResultKind::committed)
+      return flushed;
   for (std::size_t i = 0; i < transaction.messages.size() && code == 0; ++i)
     if (!transaction.repeated[i])
       code = add_message(transaction.messages[i], transaction.refusal, written);
   if (TransactionResult flushed = flush(code); flushed.kind != ResultKind::committed) {
     flushed.in_doubt = !settings_.exactly_once;
     // The next producer would abort it too, but needs half a second longer for that.
-    if (flushed.kind == ResultKind::refused && settings_.exactly_once)
+    const bool is_refusal =
+        flushed.kind == ResultKind::refused || flushed.kind == ResultKind::wrong_time;
+    if (is_refusal && settings_.exactly_once)
       const CallResult ignored(rd_kafka_abort_transaction(client_->handle(), to_timeout(500ms)));
     return flushed;
   }
@@ -294,17 +343,28 @@ TransactionResult Producer::write(const Transaction& transaction) {
   return failed;
 }
 
-Result<void> Producer::try_write(const std::string& topic) {
+Result<void> Producer::try_transaction() {
   const CallResult begun(rd_kafka_begin_transaction(client_->handle()));
-  const TransactionResult flushed =
-      begun.code != 0 ? failure_of(begun.code, begun.text)
-                      : flush(produce_record({0, 0, "tandemq-check", {}, {}}, topic));
+  const TransactionResult flushed = begun.code != 0 ? failure_of(begun.code, begun.text)
+                                                    : flush(produce_check(*client_, names_.id));
   const CallResult ended(rd_kafka_abort_transaction(client_->handle(), to_timeout(kWriteTimeout)));
-  if (flushed.text == kWriteDenied)
-    return failure("Kafka denies the right Write on the topic {}; check the ACLs", quote(topic));
+  if (flushed.text == kWriteDenied) return failure(describe_denial(names_.id));
   if (flushed.kind != ResultKind::committed) return failure(flushed.text);
   if (ended.code != 0) return failure(failure_of(ended.code, ended.text).text);
   return {};
+}
+
+Result<bool> probe_write(const Settings& settings, const std::string& topic) {
+  const auto created = Client::create(settings, Client::Role::producer, {{"acks", "2"}}, {topic});
+  if (!created) return tl::unexpected(created.error());
+  Client& client = **created;
+  if (const auto topics = client.describe(); !topics) return tl::unexpected(topics.error());
+  int code = produce_check(client, topic);
+  if (code == 0) code = rd_kafka_flush(client.handle(), to_timeout(kWriteTimeout));
+  if (code != 0) return failure(client.explain(code));
+  code = client.delivery_error().value_or(Client::DeliveryError()).code;
+  if (code == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) return failure(describe_denial(topic));
+  return code == RD_KAFKA_RESP_ERR_INVALID_REQUIRED_ACKS;
 }
 
 }  // namespace tandemq::kafka

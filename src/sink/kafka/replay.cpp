@@ -153,11 +153,11 @@ Result<int> run_replay(const Settings& settings, const ReplayRequest& request) {
   if (!consumer) return tl::unexpected(consumer.error());
   const auto topics = (*consumer)->client().describe();
   if (!topics) return tl::unexpected(topics.error());
-  const Result<std::int32_t>& count = topics->at(request.topic);
-  if (!count) return tl::unexpected(count.error());
+  const Result<TopicState>& topic = topics->at(request.topic);
+  if (!topic) return tl::unexpected(topic.error());
   Replay replay(settings, request);
   Result<void> done = replay.connect();
-  for (std::int32_t partition = 0; done && partition < *count; ++partition)
+  for (std::int32_t partition = 0; done && partition < topic->partitions; ++partition)
     done = replay.publish_partition(**consumer, partition);
   const std::string messages = plural(replay.published(), "message");
   if (!done) return failure("{}; the replay has stopped after {}", done.error().text, messages);

@@ -162,7 +162,7 @@ void TopicImport::locate(Partition& partition, std::optional<std::int64_t> time_
   worker_.post(
       [this, &partition, time_ms, consumer = consumer_, asked = partition.generation.load()] {
         if (asked != partition.generation) return;  // Each attempt may take seconds.
-        // librdkafka would learn of a new partition only after five minutes.
+        // librdkafka would learn of a new partition only at its next refresh.
         const auto topics = consumer->client().describe();
         auto bounds = topics ? consumer->client().bounds(route_.topic, partition.number, time_ms)
                              : tl::unexpected(topics.error());

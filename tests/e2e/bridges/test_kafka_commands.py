@@ -53,8 +53,8 @@ def test_check_does_not_disturb_the_service_and_both_use_tls_to_the_broker(kafka
         assert text in done.stdout
     site.publish("hall/1", b"1")
     assert values(site.exported(plant, 2)) == numbered(2)
-    assert [one.key for one in kafka.records(plant, committed=False)] == [
-        b"hall/1", b"tandemq-check", b"hall/1"]
+    assert values(kafka.records(plant, committed=False)) == numbered(2)
+    assert kafka.offset(site.refused_topic, committed=False) == 0
     with site.reader("orders/#") as reader:
         kafka.produce(orders, [(b"1", b"in")])
         site.expect(reader, b"in")

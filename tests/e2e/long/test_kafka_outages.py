@@ -1,9 +1,12 @@
 """The problems of tandemq-kafka that take many seconds to begin or to end."""
 
+import time
+
 import pytest
 
 from support import profile
 from support.kafka import Kafka, Record, require_standin
+from support.kafka_cluster import KafkaCluster
 from support.kafka_operator import CLIENT_ID, numbered, values
 from support.logins import reload
 
@@ -13,9 +16,9 @@ MEGABYTE = 1 << 20
 class Traffic:
     """A site that carries numbers in both directions."""
 
-    def __init__(self, kafka, kafka_site, **how):
+    def __init__(self, kafka, kafka_site, replicas=1, **how):
         self.kafka, self.sent, self.received = kafka, 0, 0
-        self.plant, self.orders = kafka.topic(), kafka.topic("orders")
+        self.plant, self.orders = (kafka.topic(replicas=replicas) for _ in range(2))
         self.site = kafka_site(f"out = hall/# {self.plant}", f"in = {self.orders} orders/{{key}}",
                                "in.start = earliest", server=kafka, start=False, **how)
         self.reader = self.site.reader("orders/#")
@@ -55,6 +58,35 @@ def test_everything_waits_while_kafka_is_away(kafka, kafka_site, fault):
     assert site.metric("tandemq_sink_queued_messages", sink=CLIENT_ID) == 500
     kafka.heal()
     traffic.expect_all()
+
+
+def test_both_directions_soon_leave_a_broker_that_has_died_silently(kafka_site):
+    with KafkaCluster() as cluster:
+        traffic = Traffic(cluster, kafka_site, replicas=3)
+        traffic.start()
+        traffic.send()
+        traffic.expect_all()
+        cluster.fail_broker(1, silently=True)
+        began = time.monotonic()
+        traffic.send()
+        traffic.site.await_position(traffic.orders)
+        in_s = time.monotonic() - began
+        traffic.expect_all()
+        both_s = time.monotonic() - began
+        print(f"in continues after {in_s:.0f} s, and both directions after {both_s:.0f} s")
+        assert in_s < 25 and both_s < 45
+
+
+def test_a_topic_that_lacks_replicas_is_named_and_loses_nothing(kafka_site):
+    with KafkaCluster() as cluster:
+        plant = cluster.topic(replicas=2)
+        cluster.fail_broker(2)
+        site = kafka_site(f"out = hall/# {plant}", server=cluster)
+        site.await_subscription()
+        site.publish("hall/1", *numbered(3))
+        site.await_problem("sink_stalled", f"'{plant}' has 1 of 2 replicas in sync")
+        cluster.restore_broker(2)
+        assert values(site.exported(plant, 3)) == numbered(3)
 
 
 def test_qos_0_waits_in_memory_up_to_a_limit(kafka, kafka_site):

@@ -48,7 +48,7 @@ def plain_login(password):
 
 
 def scram_login(password, digest):
-    """Works like plain_login(), and yields a challenge. Like Kafka 4, it requires the exact nonce."""
+    """Like plain_login(), but yields a challenge. The nonce must be exact, as in Kafka 4."""
     first = (yield).removeprefix("n,,")
     user, nonce = (field[2:] for field in first.split(","))
     nonce, salt, rounds = nonce + secrets.token_hex(), secrets.token_bytes(), 4096

@@ -291,3 +291,20 @@ TEST_CASE("while Kafka is away, the pauses grow and QoS 0 takes bounded memory")
   exporter.on_messages(messages({-1, -2}, true));
   CHECK(exporter.poll({}).incidents.at(0).count == 2);
 }
+
+TEST_CASE("a refused time repeats the whole batch, and is a problem only the second time") {
+  Exporter exporter = ready();
+  exporter.on_messages(messages({1, 2, 3}));
+  Instant now;
+  for (const bool is_repeat : {false, true}) {
+    kafka::Transaction transaction = exporter.poll(now).write.value();
+    CHECK(transaction.messages.size() == 3);
+    CHECK(transaction.strict_times == is_repeat);
+    exporter.on_written(std::move(transaction), {Kind::wrong_time, "the clock"}, now);
+    CHECK(exporter.problem().empty() != is_repeat);
+    CHECK(exporter.poll(now += 1s).open);
+    exporter.on_opened(kafka::ExportPosition(), now);
+    CHECK(exporter.poll(now).confirm);
+    exporter.on_confirmed();
+  }
+}
