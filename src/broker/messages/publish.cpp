@@ -81,8 +81,9 @@ std::optional<Rejection> check_message(const Step& step, const Connection& conne
   if (packet.too_large)
     return Rejection{ReasonCode::packet_too_large, packet.payload, DropReason::too_large, false,
                      Limit::max_packet_size};
-  if (!config.limits.allows_payload(packet.payload.size()))  // PUBACK cannot carry 0x95.
-    return Rejection{ReasonCode::implementation_specific_error,
+  // PUBACK cannot carry 0x95, and after 0x83 or 0x97 a bridge would send the message again.
+  if (!config.limits.allows_payload(packet.payload.size()))
+    return Rejection{ReasonCode::payload_format_invalid,
                      "the payload is larger than limits.max_payload_size", DropReason::too_large,
                      false, Limit::max_payload_size};
   const TopicLimits limits{config.limits.max_topic_levels, UINT16_MAX};

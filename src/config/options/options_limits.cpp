@@ -87,7 +87,7 @@ constexpr ConfigOption kLimitOptions[] = {
     {"limits.max_payload_size", [](Config& c) -> ConfigField { return &c.limits.max_payload_size; },
      size(0, kPacketSizeMax), kLive,
      "The largest payload of a message or will, like Mosquitto's message_size_limit. A larger "
-     "message is refused (0x83; for MQTT 3, see mqtt.refused_publish), and its client stays "
+     "message is refused (0x99; for MQTT 3, see mqtt.refused_publish), and its client stays "
      "connected. 0 means that only limits.max_packet_size applies."},
     {"limits.receive_maximum", [](Config& c) -> ConfigField { return &c.limits.receive_maximum; },
      number(1, 65'535), kLive,

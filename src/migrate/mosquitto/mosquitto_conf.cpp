@@ -266,7 +266,7 @@ class ConfTranslator {
     note(Kind::by_default,
          "The imported files are copies. If a person or a job changes Mosquitto's users, rules, "
          "keys or certificates, also those of bridges, the change does not reach tandemq. Change "
-         "the copies instead, and run 'tandemqctl config reload'.");
+         "the copies and run 'tandemqctl config reload', or repeat the import with --no-db.");
   }
 
   void translate_persistence() {

@@ -87,7 +87,7 @@ constexpr Option kOptions[] = {
                  kNoLimitPacket),
           kDropsForV3),
     noted(copied("message_size_limit", Scope::global, Value::number, "limits.max_payload_size"),
-          "a larger message is refused with 0x83, not 0x95. An MQTT 3 client with a larger will is "
+          "a larger message is refused with 0x99, not 0x95. An MQTT 3 client with a larger will is "
           "accepted without its will.",
           "0"),
     copied("queue_qos0_messages", Scope::global, Value::flag, "mqtt.queue_qos0"),
@@ -182,11 +182,11 @@ constexpr Option kOptions[] = {
     since_2_1(advised("listener_auto_id_prefix",
                       "the client ids that the broker chooses begin with 'auto-'.", Kind::differs,
                       Scope::listener)),
-    unless("false", advised("check_retain_source",
-                            "a retained message is also sent if its publisher has lost the right "
-                            "to publish it. Remove "
-                            "such messages with 'tandemqctl retained delete'.",
-                            Kind::differs)),
+    unless("false",
+           advised("check_retain_source",
+                   "a retained message is also sent if its publisher has lost the right "
+                   "to publish it. Remove such messages with 'tandemqctl retained delete'.",
+                   Kind::differs)),
     advised("max_inflight_bytes", "messages in flight are counted, see limits.max_inflight.",
             Kind::differs),
     since_2_1(advised("retain_expiry_interval", "not needed, expired messages are removed.")),

@@ -62,8 +62,7 @@ class ListenerTranslator {
     if (has("bind_interface"))  // In Mosquitto, the interface overrides the listener's address.
       return failure(
           "a listener binds to an address here, not to an interface (bind_interface). Add it with "
-          "the address of "
-          "the interface.");
+          "the address of the interface.");
     if (own_.is_true("proxy_protocol_v2_require_tls") && !listener_.has_users_from_proxy())
       return failure(
           "tandemq does not check whether a proxy has used TLS. Add the listener with "
@@ -284,8 +283,8 @@ class ListenerTranslator {
     if (!out_.access.anonymous && !own_.is_true("require_certificate")) return;
     add("origin", "*");
     note(Kind::differs,
-         "as in Mosquitto, a web page of any Origin may connect without a password (origin=*). It "
-         "is safer to list the sites of your dashboards in that parameter.");
+         "as in Mosquitto, a web page of any Origin may connect without a password, or with the "
+         "browser's certificate (origin=*). It is safer to list your sites in that parameter.");
   }
 
   // Mosquitto compares the whole header, so a value that no browser sends admits no page.

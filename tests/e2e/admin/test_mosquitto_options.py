@@ -93,6 +93,6 @@ def test_the_payload_limit_holds_for_a_busy_publisher(daemon, qos):
             writer.send(b"".join(wire.publish("t", b"x" * size, qos, n + 1) for n in range(300)))
             for _ in range(300):
                 if qos:
-                    writer.expect(wire.PUBACK, reason=0x83 if size > 100 else 0)
+                    writer.expect(wire.PUBACK, reason=0x99 if size > 100 else 0)
                 if size == 100:
                     reader.take(b"x" * size)

@@ -47,7 +47,7 @@ USERS = "password_file {dir}/passwd;"
 RULES = "acl_file {dir}/acl;"
 TLS = OPEN + "certfile {pki}/full.pem; keyfile {pki}/server.key;"
 MUTUAL = TLS + "cafile {pki}/ca.pem; require_certificate true;"
-KEYS = "psk_hint plant; psk_file {dir}/psk"
+KEYS = "psk_file {dir}/psk;"
 STORED = OptionCase(OPEN + "persistence true; persistence_location {dir}/data/;"
                     "persistence_file old.db", probes.backlog(3, 1, lambda setup: setup.restart()))
 WRONG = {"wrong": "wrong password is refused with 0x86"}
@@ -93,7 +93,7 @@ CASES = {
     "max_queued_messages": OptionCase(OPEN + "max_queued_messages 5", probes.backlog(9)),
     "max_topic_alias": OptionCase(OPEN + "max_topic_alias 3", probes.aliases),
     "message_size_limit": OptionCase(OPEN + "message_size_limit 1024", probes.payload_sizes,
-                                     {"answer in 5": "0x83", "will in 3": "without its will"}),
+                                     {"answer in 5": "0x99", "will in 3": "without its will"}),
     "mount_point": OptionCase(OPEN + "mount_point hall/", probes.mounted,
                               {"inside": "topics without the prefix"}),
     "password_file": OptionCase(OPEN + USERS, probes.logins, WRONG),
@@ -106,8 +106,8 @@ CASES = {
         recorded={4: False, 5: False}),
     "port": OptionCase("port {port}", probes.addresses),
     "protocol": OptionCase(OPEN + "protocol websockets; socket_domain ipv4", probes.pages),
-    "psk_file": OptionCase(OPEN + KEYS, probes.shared_keys),
-    "psk_hint": OptionCase(TLS + KEYS, probes.shared_keys),
+    "psk_file": OptionCase(KEYS + OPEN + "psk_hint plant", probes.shared_keys),
+    "psk_hint": OptionCase(KEYS + TLS + "psk_hint plant", probes.shared_keys),
     "queue_qos0_messages": OptionCase(OPEN + "queue_qos0_messages true", probes.backlog(3, qos=0)),
     "require_certificate": OptionCase(MUTUAL, probes.certificates),
     "retain_available": OptionCase(OPEN + "retain_available false",
