@@ -86,11 +86,15 @@ std::size_t copy_number(std::string_view text, std::string& json) {
 
 }  // namespace
 
-std::string storable_json(std::string_view payload) {
+std::string_view payload_text(std::string_view payload) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  constexpr std::string_view kOutsideStrings = "{}[]:, \t\r\ntruefalsn";
   if (payload.starts_with(kByteOrderMark)) payload.remove_prefix(kByteOrderMark.size());
-  payload = payload.substr(0, payload.find_last_not_of('\0') + 1);
+  return payload.substr(0, payload.find_last_not_of('\0') + 1);
+}
+
+std::string storable_json(std::string_view payload) {
+  constexpr std::string_view kOutsideStrings = "{}[]:, \t\r\ntruefalsn";
+  payload = payload_text(payload);
   std::string json;
   int depth = 0;
   while (!payload.empty()) {

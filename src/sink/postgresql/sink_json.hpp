@@ -6,6 +6,9 @@
 
 namespace tandemq {
 
+// Returns the payload without a byte order mark at the start and zero bytes at the end.
+std::string_view payload_text(std::string_view payload);
+
 // Returns the payload as JSON, or an empty text if it is not JSON or has more than 500 levels.
 //
 // Removes a byte order mark at the start and zero bytes at the end. In strings, U+FFFD replaces

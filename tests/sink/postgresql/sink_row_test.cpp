@@ -26,3 +26,18 @@ TEST_CASE("numbers and truth values have a value") {
        {"", "ON", "nan", "1,5", "\"21.5\"", "{\"value\":1}", "[1]", "null", "1e999"})
     CHECK_FALSE(row_of(text).value);
 }
+
+TEST_CASE("a decimal number has a value in every notation, even if it is not JSON") {
+  for (const std::string start : {"", "  ", "\xEF\xBB\xBF"})
+    for (const std::string sign : {"", "+", "-"})
+      for (const char* digits : {"21.5", "021.50", "2.150000E+01", ".215e2", "215.e-001"})
+        for (const std::string& end : {std::string(), std::string("\r\n"), std::string(2, '\0')}) {
+          const std::string payload = start + sign + digits + end;
+          CAPTURE(payload);
+          CHECK(row_of(payload).value == (sign == "-" ? -21.5 : 21.5));
+        }
+  CHECK(row_of("+21.5").json.empty());
+  for (const char* text : {"+", ".", "+-1", "++1", "-+1", "+inf", "-Infinity", "+nan", "0x10", "1e",
+                           "+1e999", "21.5 C", "1 2", "10.0.0.1", "2026-01-02"})
+    CHECK_FALSE(row_of(text).value);
+}
