@@ -144,7 +144,7 @@ std::string create_refused_statement(std::string_view refused) {
   cluster text NOT NULL,
   id bigint NOT NULL,
   reason text NOT NULL,       -- why the main table refused the row
-  UNIQUE (time, cluster, id)
+  PRIMARY KEY (time, cluster, id)
 );
 )";
   return fmt::format(kStatement, quoted_table(refused));
@@ -159,7 +159,7 @@ std::string create_statement(std::string_view table) {
   payload bytea NOT NULL,     -- the unchanged payload
   cluster text NOT NULL,      -- the broker's cluster.id
   id bigint NOT NULL,         -- increases in the order of publication
-  UNIQUE (time, cluster, id)  -- stores each message only once
+  PRIMARY KEY (time, cluster, id)  -- stores each message only once
 );
 CREATE INDEX ON {0} (topic, time DESC);
 )";
