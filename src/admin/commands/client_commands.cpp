@@ -258,15 +258,17 @@ constexpr Command kClientCommands[] = {
 
     {.name = "queue list",
      .group = Group::connections,
-     .description = "Lists the clients with queued messages, longest queue first. It shows how "
-                    "full each queue is and how long its client has been offline.",
+     .description = "Lists the clients with messages that are queued or in flight, most messages "
+                    "first. It shows how full each queue is and how long its client has been "
+                    "offline.",
      .effect = Effect::reads,
      .response = Response::rows,
      .arguments = {kUserFilter, kAddressFilter, kTopicFilter, kIdleFilter,
                    one_of(kQueueOrders,
-                          text("sort", "Sort by queued (default), bytes, full or grows.")),
+                          text("sort", "Sort by queued, bytes, full or grows instead.")),
                    number("top", UINT32_MAX, "The number of queues to list (default: 20).")},
      .columns = {{"client", "CLIENT"},
+                 {"inflight", "IN FLIGHT", Show::count},
                  {"queued", "QUEUED", Show::count},
                  {"queued_bytes", "BYTES", Show::bytes},
                  {"percent", "FULL %"},

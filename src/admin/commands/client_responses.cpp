@@ -134,7 +134,8 @@ retained delete:
   would_delete?: integer The number of messages that a dry run has found.
 
 queue list:
-  client, queued, queued_bytes
+  client, inflight, queued, queued_bytes
+  total: integer The messages that are queued or in flight.
   percent: integer How full the queue is.
   per_hour: integer The growth of the queue, in messages per hour.
   offline_since?: time When the client went offline.

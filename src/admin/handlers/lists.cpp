@@ -37,10 +37,9 @@ Json row_of(const TrafficReport& topic) {
   return Json{{"topic", topic.name}};
 }
 Json row_of(const QueueReport& queue) {
-  Json json{{"client", queue.client_id},
-            {"queued", queue.messages},
-            {"queued_bytes", queue.bytes},
-            {"percent", queue.percent},
+  Json json{{"client", queue.client_id},   {"total", queue.inflight + queue.messages},
+            {"inflight", queue.inflight},  {"queued", queue.messages},
+            {"queued_bytes", queue.bytes}, {"percent", queue.percent},
             {"per_hour", queue.per_hour}};
   if (!queue.away_since.is_never()) json["offline_since"] = queue.away_since.ms;
   return json;
@@ -183,7 +182,7 @@ Result<RowSource> list_clients(const AdminContext& admin, const Json& arguments)
                   arguments, "");
 }
 
-// Lists the clients with queued messages.
+// Lists the clients with messages that are queued or in flight.
 Result<RowSource> list_queues(const AdminContext& admin, const Json& arguments) {
   const auto filter = ClientFilter::from(arguments);
   if (!filter) return tl::unexpected(filter.error());
@@ -195,12 +194,12 @@ Result<RowSource> list_queues(const AdminContext& admin, const Json& arguments) 
           [filter = *filter, now = *now](const BrokerContext& context, SessionCursor& cursor) {
             std::vector<QueueReport> queues;
             for (const auto& one : tandemq::list_sessions(context, cursor))
-              if (one.queued_count > 0 && filter.accepts(context, one, now))
+              if (one.inflight_count + one.queued_count > 0 && filter.accepts(context, one, now))
                 queues.push_back(
                     inspect_queue(context, *context.state.find_session(one.client_id), now));
             return queues;
           }),
-      arguments, "queued");
+      arguments, "total");
 }
 
 Result<RowSource> list_retained(const AdminContext& admin, const Json& arguments) {

@@ -113,6 +113,7 @@ QueueReport inspect_queue(const BrokerContext& context, const Session& session, 
   report.client_id = session.client_id;
   report.percent = fill_of(context, session);
   report.messages = queue.queued_count();
+  report.inflight = queue.inflight_count();
   report.bytes = queue.queued_bytes();
   report.away_since = session.suspended_at;
   report.policy = session.bridge ? QueueFull::drop_oldest : context.policy.config.limits.queue_full;

@@ -87,6 +87,7 @@ struct QueueReport {
   std::string topic;         // The topic of the newest message if there are such rules, or empty.
   QueueFull topic_policy{};  // The policy for that topic, or else `policy`.
   bool bridge = false;       // Whether it is a bridge or a sink, which always drops the oldest.
+  std::size_t inflight = 0;  // The sent, unacknowledged messages, which `messages` leaves out.
 };
 QueueReport inspect_queue(const BrokerContext& context, const Session& session, Instant now);
 // Returns up to `count` of the queues that are at least half full, fullest first.
