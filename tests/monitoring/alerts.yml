@@ -204,18 +204,19 @@ tests:
       - {series: 'tandemq_problems{kind="sink_refused_rows"}', values: 0x19 1x19 0x20}
       - {series: 'tandemq_problems{kind="sink_refused_records"}', values: 0x19 1x19 0x20}
       - {series: 'tandemq_problems{kind="sink_skipped"}', values: 0x19 1x19 0x20}
+      - {series: 'tandemq_problems{kind="sink_lost_rows"}', values: 0x19 1x19 0x20}
     promql_expr_test:
       - expr: *firing
         eval_time: 4m
         exp_samples: []
       - expr: *firing
         eval_time: 6m30s
-        exp_samples: [{labels: '{alertname="TandemqSinkLeftOut"}', value: 3}]
+        exp_samples: [{labels: '{alertname="TandemqSinkLeftOut"}', value: 4}]
       - expr: *firing
         eval_time: 8m
         exp_samples:
           - {labels: '{alertname="TandemqSinkFailing"}', value: 6}
-          - {labels: '{alertname="TandemqSinkLeftOut"}', value: 3}
+          - {labels: '{alertname="TandemqSinkLeftOut"}', value: 4}
       - expr: *firing
         eval_time: 11m
         exp_samples: []

@@ -158,6 +158,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::sink_skipped, "sink_skipped", 1, 1min, 24h,
      "This sink has left out messages or records: {detail}.",
      "Read the sink's log, and fix the cause: docs/guides/kafka.md, 'Skipped records'."},
+    {Kind::sink_lost_rows, "sink_lost_rows", 1, 1min, 24h,
+     "The database of this sink has lost rows: {detail}.",
+     "Unless you have deleted them, copy them from the former database server, and use a "
+     "synchronous standby: docs/guides/postgresql.md, 'Lost rows'."},
     // A new primary needs a minute to see the backlog again.
     {Kind::sink_backlog, "sink_backlog", 1, 1min, 90s,
      "Messages wait for this sink, and its queue is not shrinking: {detail}.",

@@ -1,4 +1,4 @@
-// Database is the libpq connection to PostgreSQL. Its calls block, so it runs on its own thread. A
+// Database runs the sink's SQL statements. Its calls block, so it runs on its own thread. A
 // lost connection is restored by the next call. Owned by a SinkService, and used only on its
 // database thread.
 #pragma once
@@ -7,14 +7,12 @@
 #include "sink/postgresql/postgresql_settings.hpp"
 #include "sink/postgresql/sink_columns.hpp"
 #include "sink/postgresql/sink_store.hpp"
+#include "sink/postgresql/sql_connection.hpp"
 
 #include <chrono>
 #include <cstdint>
-#include <memory>
 #include <span>
 #include <string>
-
-struct pg_conn;
 
 namespace tandemq {
 
@@ -25,36 +23,32 @@ class Database {
   explicit Database(const PostgresqlSettings& settings);
 
   // Inserts the rows, connecting first if necessary, and returns their count or the error; see
-  // store_rows(). With no rows, only checks that writing would work.
-  StoredRows write(std::span<SinkRow> rows);
+  // store_rows(). With no rows, only checks that writing would work. `watch` observes each commit.
+  StoredRows write(std::span<SinkRow> rows, CommitWatch& watch);
   // Returns the number of rows in the table of refused rows, up to kCountMax. write() updates it
   // every few seconds.
   [[nodiscard]] std::uint64_t refused_count() const { return refused_count_; }
 
  private:
-  struct Close {
-    void operator()(pg_conn* connection) const;
-  };
-
   Result<void> connect();
   // Connects, creates the table if necessary, and runs an empty INSERT. That reveals missing
   // columns and privileges before the first message arrives.
-  Result<void> check();
+  Result<void> check(CommitWatch& watch);
   Result<bool> exists(const std::string& table);
   Result<void> create_if_missing(const std::string& table, const std::string& statement);
-  Insertion insert(std::span<const SinkRow> rows);
+  Insertion insert(std::span<const SinkRow> rows, CommitWatch& watch);
   Insertion probe(std::int64_t time_ms);
   Insertion keep(const RefusedRows& refused);
-  Insertion execute(const std::string& statement, const ColumnArrays& columns);
+  // Runs a statement that is safe to repeat, and connects first if necessary.
+  SqlResponse execute(const std::string& statement, const ColumnArrays& parameters);
   void count_refused();
-  void close_if_lost();
 
   const PostgresqlSettings& settings_;
   const std::string insert_;
   const std::string refused_table_;
-  std::unique_ptr<pg_conn, Close> connection_;  // Null while disconnected.
-  bool ready_ = false;                          // Whether the last INSERT succeeded.
-  std::size_t failures_ = 0;                    // The number of failed batches.
+  SqlConnection connection_;
+  bool ready_ = false;        // Whether the last INSERT succeeded.
+  std::size_t failures_ = 0;  // The number of failed batches.
   std::uint64_t refused_count_ = 0;
   std::chrono::steady_clock::time_point count_due_;
 };

@@ -66,6 +66,19 @@ constexpr std::string_view kColumnArrays =
     "$1::timestamptz[], $2::text[], $3::float8[], $4::text[], $5::bytea[], $6::text[], $7::int8[]";
 constexpr std::string_view kOnlyOnce = " ON CONFLICT (time, cluster, id) DO NOTHING";
 
+// Result columns that make the commit of `tandemq_new` durable before it returns:
+//
+//   - PostgreSQL waits for a synchronous standby only if the transaction has written to the WAL. A
+//     batch of duplicates writes nothing, although the standby may lack the originals.
+//   - With synchronous_commit = off, the server does not even wait for its own disk.
+//   - Only a warning reveals that the wait was cancelled.
+constexpr std::string_view kDurably = R"(
+  CASE WHEN count(*) = 0 AND cardinality($7) > 0
+       THEN pg_logical_emit_message(true, 'tandemq', ''::text) END,
+  CASE current_setting('synchronous_commit') WHEN 'off'
+       THEN set_config('synchronous_commit', 'on', true) END,
+  set_config('client_min_messages', 'warning', true))";
+
 }  // namespace
 
 ColumnArrays make_columns(std::span<const SinkRow> rows) {
@@ -101,6 +114,15 @@ ColumnArrays make_columns(const RefusedRows& refused) {
   return columns;
 }
 
+RowKey key_of(const SinkRow& row) {
+  return {std::clamp<std::int64_t>(row.time_ms, 0, kTimeMax_ms) * 1'000, row.id};
+}
+
+void append_key(ColumnArrays& parameters, const RowKey& key) {
+  for (const std::int64_t value : {key.time_us - kEpoch_ms * 1'000, key.id})
+    Writer(parameters.emplace_back()).u64(static_cast<std::uint64_t>(value));
+}
+
 std::string quoted_table(std::string_view table) {
   const std::size_t dot = table.find('.');
   if (dot == std::string_view::npos) return quote_identifier(table);
@@ -108,11 +130,29 @@ std::string quoted_table(std::string_view table) {
                      quote_identifier(table.substr(dot + 1)));
 }
 
+// The subqueries on the table see it as it was before the INSERT.
 std::string insert_statement(std::string_view table) {
-  return fmt::format(
-      "INSERT INTO {} ({}) SELECT m.time, topic, value, m.json::jsonb, payload, cluster, id FROM "
-      "unnest({}) AS m ({}){}",
-      quoted_table(table), kColumnNames, kColumnArrays, kColumnNames, kOnlyOnce);
+  constexpr std::string_view kStatement = R"(WITH tandemq_new AS (INSERT INTO {0} ({1})
+  SELECT m.time, topic, value, m.json::jsonb, payload, cluster, id FROM unnest({2}) AS m ({1}){3}
+  RETURNING time::timestamptz, id)
+SELECT count(*),
+  (extract(epoch FROM pg_postmaster_start_time()) * 1e6)::int8,
+  EXISTS (SELECT FROM {0} WHERE time = $8::timestamptz AND id = $9::int8)::int,
+  EXISTS (SELECT FROM {0} WHERE time = $10::timestamptz AND id = $11::int8)::int,
+  (extract(epoch FROM max(time)) * 1e6)::int8,
+  (SELECT id FROM tandemq_new ORDER BY time DESC, id DESC LIMIT 1),{4}
+FROM tandemq_new)";
+  return fmt::format(kStatement, quoted_table(table), kColumnNames, kColumnArrays, kOnlyOnce,
+                     kDurably);
+}
+
+Commit read_commit(const std::vector<std::int64_t>& values, const RowKey& offered) {
+  enum Column : std::uint8_t { count, server, found_watched, found_offered, last_time, last_id };
+  Commit commit{static_cast<std::uint64_t>(values.at(count)), values.at(server),
+                values.at(found_watched) != 0};
+  if (values.at(found_offered) != 0) commit.row = offered;
+  if (commit.rows > 0) commit.row = RowKey{values.at(last_time), values.at(last_id)};
+  return commit;
 }
 
 std::string probe_statement(std::string_view table, std::int64_t time_ms) {
@@ -129,8 +169,10 @@ std::string refused_table(std::string_view table) {
 }
 
 std::string keep_statement(std::string_view refused) {
-  return fmt::format("INSERT INTO {} ({}, reason) SELECT * FROM unnest({}, $8::text[]){}",
-                     quoted_table(refused), kColumnNames, kColumnArrays, kOnlyOnce);
+  return fmt::format(
+      "WITH tandemq_new AS (INSERT INTO {} ({}, reason) SELECT * FROM unnest({}, $8::text[]){} "
+      "RETURNING id) SELECT {} FROM tandemq_new",
+      quoted_table(refused), kColumnNames, kColumnArrays, kOnlyOnce, kDurably);
 }
 
 // This table must accept every row, so json is plain text and topic has no index.

@@ -6,6 +6,7 @@
 //   then for each element: i32 size, or -1 for null | bytes
 #pragma once
 
+#include "sink/postgresql/commit_watch.hpp"
 #include "sink/postgresql/sink_store.hpp"
 
 #include <span>
@@ -17,15 +18,22 @@ namespace tandemq {
 
 using ColumnArrays = std::vector<std::string>;
 
-// Returns the rows as one binary array per column: the parameters of insert_statement().
+// Returns the rows as one binary array per column: the first parameters of insert_statement().
 ColumnArrays make_columns(std::span<const SinkRow> rows);
 // Returns one binary array per column and one of the reasons: the parameters of keep_statement().
 ColumnArrays make_columns(const RefusedRows& refused);
+RowKey key_of(const SinkRow& row);
+// Appends the time and the id as two binary parameters.
+void append_key(ColumnArrays& parameters, const RowKey& key);
 
 // Returns the table name, NAME or SCHEMA.NAME, quoted for SQL. The functions below take the
 // unquoted name.
 std::string quoted_table(std::string_view table);
+// Returns the INSERT of a batch. After the columns, its parameters are two keys to look for: the
+// watched row, and a row that the batch offers.
 std::string insert_statement(std::string_view table);
+// Converts the result of insert_statement().
+Commit read_commit(const std::vector<std::int64_t>& values, const RowKey& offered);
 std::string create_statement(std::string_view table);
 // Returns SQL that tests whether the table accepts rows: it begins a transaction, which the caller
 // must roll back, and inserts a copy of the newest row with the present time, or Unix time

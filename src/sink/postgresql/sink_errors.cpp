@@ -24,9 +24,8 @@ constexpr std::array kAdvice = {
     Advice{"P0", "check the triggers of the table"},
     Advice{"53100", "free disk space on the database server"},
     Advice{"53300", "raise max_connections of the database server"},
-    Advice{"25006",
-           "this server is read-only: name all servers of the database, and add "
-           "target_session_attrs=read-write"},
+    Advice{kReadOnlyState,
+           "unless a failover is under way, add the read-write server to 'database'"},
 };
 
 // No row causes these errors: connection, transaction state, deadlock, resources, locks, shutdown,

@@ -7,6 +7,9 @@
 
 namespace tandemq {
 
+inline constexpr std::string_view kReadOnlyState =
+    "25006";  // The SQLSTATE of a write to a standby.
+
 struct DatabaseError {
   std::string_view state;         // The SQLSTATE; empty if the connection was lost.
   std::string_view text;          // PostgreSQL's message.

@@ -4,6 +4,9 @@
 // SinkService receives rows from the broker, writes them in batches, and acknowledges them after
 // the commit. Owned by main(), and used on the thread of its io_context. The database has its own
 // thread, because libpq blocks.
+//
+// Before each acknowledgement, the broker gets the position of the CommitWatch. The sink of either
+// node can therefore notice that the database has lost an acknowledged row.
 #pragma once
 
 #include "base/time.hpp"
@@ -31,10 +34,23 @@ class SinkService {
   void start();
 
  private:
+  // The state that ends with the connection to the broker.
+  struct BrokerSession {
+    CommitWatch watch;
+    std::string position{};     // The last position that the broker has received.
+    bool has_written = false;   // Whether a write has begun with this watch.
+    bool position_due = false;  // Whether to store the position even without an acknowledgement.
+    bool storing = false;       // Whether the PUBACK of the position is outstanding.
+    std::vector<std::uint16_t> written{};  // The packet ids that wait for the next position.
+  };
+
+  void join_session();
   void write_next_batch();
   void write(std::vector<SinkMessage>&& batch);
   void on_write_done(std::vector<SinkMessage>&& batch, const StoredRows& result,
                      std::uint64_t refused_count);
+  void update_watch(CommitWatch&& watch);
+  void acknowledge();
   void set_refused_count(std::uint64_t count);
   [[nodiscard]] Milliseconds poll_interval() const;
   void set_database_state(const std::string& reason);
@@ -47,6 +63,7 @@ class SinkService {
   Database database_;  // Only the worker thread uses it.
   SinkQueue queue_;
   SinkLink link_;
+  std::optional<BrokerSession> session_;
   StandbyReporter standby_reporter_;
   asio::steady_timer poll_timer_;  // Expires when the database is next checked or retried.
   asio::steady_timer slow_timer_;  // Expires when a write takes too long.

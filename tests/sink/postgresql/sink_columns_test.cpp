@@ -45,8 +45,10 @@ TEST_CASE(
 
 TEST_CASE("the name of the table is quoted in each statement") {
   CHECK(quoted_table("plant.My \"values\"") == "\"plant\".\"My \"\"values\"\"\"");
-  CHECK(insert_statement("a").starts_with("INSERT INTO \"a\" (time, topic, value,"));
-  CHECK(keep_statement(refused_table("a.b")).starts_with("INSERT INTO \"a\".\"b_refused\" ("));
+  CHECK(insert_statement("a").starts_with(
+      "WITH tandemq_new AS (INSERT INTO \"a\" (time, topic, value,"));
+  CHECK(keep_statement(refused_table("a.b"))
+            .starts_with("WITH tandemq_new AS (INSERT INTO \"a\".\"b_refused\" ("));
   const std::string create = create_statement("a.b");
   CHECK(create.starts_with("CREATE TABLE \"a\".\"b\" ("));
   CHECK(create.find("CREATE INDEX ON \"a\".\"b\" (topic, time DESC)") != std::string::npos);

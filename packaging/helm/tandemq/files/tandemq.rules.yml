@@ -269,14 +269,16 @@ groups:
             Messages or records wait for a sink, or would wait after a failover. To see the sink and
             the cause, run: tandemqctl problems
 
-      # Refused rows count until their table is empty, and the other two kinds for 24 hours.
+      # Refused rows count until their table is empty, and the other kinds for 24 hours.
       - alert: TandemqSinkLeftOut
-        expr: tandemq_problems{kind=~"sink_refused_rows|sink_refused_records|sink_skipped"} > 0
+        expr: >-
+          tandemq_problems{kind=~"sink_refused_rows|sink_refused_records|sink_skipped"} > 0
+          or tandemq_problems{kind="sink_lost_rows"} > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.pair }}: a sink has left something out ({{ $labels.kind }})"
           description: >-
-            Single messages or records were refused or skipped, and the sink continues with the
+            Messages or records were refused, skipped or lost, and the sink continues with the
             others. To see which ones and where they are kept, run: tandemqctl problems
 
       - alert: TandemqAuditLost
