@@ -2,7 +2,7 @@
 # docs/internals/release.md lists the parts with their times. tests/e2e/test_repository.py checks
 # that list, and that each file in tests/e2e/long belongs to exactly one part.
 
-LONG_PARTS := sim scaled pair failovers budgets bench bridges kafka sparkplug machines \
+LONG_PARTS := sim scaled pair failovers budgets bench bridges postgresql kafka sparkplug machines \
               plant-machines plant-network plant-failures plant-random access containers \
               kubernetes connections libraries arm64 newest fuzz soak
 .PHONY: long long-setup $(LONG_PARTS:%=long-%)
@@ -54,6 +54,8 @@ long-bridges:
 	$(STEP) packaging/install_deps <(echo default-jre-headless)
 	$(call long_tests,bridge_contract_others bridge_options bridge_rounds mosquitto_crashes \
 	  mosquitto_every_option mosquitto_sessions)
+long-postgresql:
+	$(call long_tests,postgresql_failovers)
 long-kafka:
 	$(call long_tests,kafka_outages kafka_scaling)
 long-sparkplug:

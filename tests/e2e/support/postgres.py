@@ -47,6 +47,8 @@ class Postgres:
     """`boss` needs no password, `sink` does. `small` is the size of a disk of its own at
     `small_disk`, such as 10M. The server listens on loopback, and on `address` too."""
 
+    socket_directory = ""  # The server has no Unix socket.
+
     def __init__(self, small=None, address=None):
         self.small = small
         self.addresses = f"127.0.0.1,{address}" if address else "127.0.0.1"
@@ -72,6 +74,8 @@ class Postgres:
                        stdout=subprocess.DEVNULL, env=self.environment, **self.user)
         rules = self.data / "pg_hba.conf"
         rules.write_text("host all boss 127.0.0.1/32 trust\n"
+                         "host replication boss 127.0.0.1/32 trust\n"
+                         "local all all scram-sha-256\n"
                          "host all all all scram-sha-256\n")
         self.start()
         self.sql(f"CREATE ROLE sink LOGIN PASSWORD '{PASSWORD}'", "postgres")
@@ -87,7 +91,8 @@ class Postgres:
 
     def start(self):
         command = [self.programs / "postgres", "-D", self.data, "-p", str(self.port),
-                   "-h", self.addresses, "-k", "", "--jit=off", "--dynamic_shared_memory_type=mmap"]
+                   "-h", self.addresses, "-k", self.socket_directory, "--jit=off",
+                   "--dynamic_shared_memory_type=mmap"]
         user = self.user
         if self.small:
             command = ["unshare", "--mount", "sh", "-euc", SMALL_DISK, "sh", self.small,
@@ -136,9 +141,13 @@ class Postgres:
     def text(self):
         return self.log.read_text(errors="replace")[-4000:]
 
-    def remove(self):
-        self.process.send_signal(signal.SIGQUIT)  # SIGKILL would leave its shared memory behind.
+    def stop(self, how=signal.SIGQUIT):
+        """The default is like a crash. SIGKILL would leave the shared memory behind."""
+        self.process.send_signal(how)
         self.process.wait(TIMEOUT_S)
+
+    def remove(self):
+        self.stop()
         shutil.rmtree(self.directory)
 
 
