@@ -53,7 +53,7 @@ long-bench:
 long-bridges:
 	$(STEP) packaging/install_deps <(echo default-jre-headless)
 	$(call long_tests,bridge_contract_others bridge_options bridge_rounds mosquitto_crashes \
-	  mosquitto_every_option mosquitto_sessions)
+	  mosquitto_every_option mosquitto_roles mosquitto_sessions)
 long-postgresql:
 	$(call long_tests,postgresql_failovers)
 long-kafka:

@@ -3,6 +3,7 @@
 #include "access/acl.hpp"
 #include "access/lines.hpp"
 #include "access/password_file.hpp"
+#include "base/checksum.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "migrate/mosquitto/mosquitto_dynsec.hpp"
@@ -61,12 +62,10 @@ class AccessTranslator {
     // A client without a certificate must not get in by another kind of login.
     const bool needs_certificate = listener_.has_users_from_proxy();
     access_.anonymous = allows_anonymous() && !needs_certificate;
-    const bool combined = passwords_.size() > 1 || rules_.size() > 1 || dynamics_.size() > 1 ||
-                          (!dynamics_.empty() && !(passwords_.empty() && rules_.empty()));
-    if (combined) {
+    if (passwords_.size() > 1 || rules_.size() > 1 || dynamics_.size() > 1) {
       access_.error =
-          "its users or rules come from several sources, which tandemq does not support. Put them "
-          "into one password file and one ACL file, then add the listener.";
+          "its users or rules come from several files of one kind, which tandemq does not support. "
+          "Put them into one password file and one ACL file, then add the listener.";
       return access_;
     }
     if (!passwords_.empty() && !needs_certificate) translate_passwords(*passwords_.front());
@@ -88,9 +87,8 @@ class AccessTranslator {
                : settings_.global.is_true("allow_anonymous");
   }
 
+  // Collects the sources in the order in which Mosquitto asks them.
   void collect(const MosquittoScope& scope) {
-    if (const MosquittoValue* value = scope.find("password_file")) passwords_.push_back(value);
-    if (const MosquittoValue* value = scope.find("acl_file")) rules_.push_back(value);
     for (const auto& plugin : scope.plugins) {
       const auto add_file = [&](const char* option, std::vector<const MosquittoValue*>& to) {
         const auto found = plugin->options.find(option);
@@ -104,11 +102,15 @@ class AccessTranslator {
         add_file("acl_file", rules_);
       } else if (plugin->file == kDynamicPlugin) {
         add_file("config_file", dynamics_);
+        plugin_decides_logins_ = passwords_.empty();
+        plugin_decides_rights_ = rules_.empty();
       } else if (std::find(kOtherPlugins.begin(), kOtherPlugins.end(), plugin->file) ==
                  kOtherPlugins.end()) {
         unknown_.push_back(plugin.get());
       }
     }
+    if (const MosquittoValue* value = scope.find("password_file")) passwords_.push_back(value);
+    if (const MosquittoValue* value = scope.find("acl_file")) rules_.push_back(value);
   }
 
   // Returns whether the file could be read. If not, the listener is left out.
@@ -122,13 +124,13 @@ class AccessTranslator {
   void translate_passwords(const MosquittoValue& file) {
     const auto text = files_.read(file.value);
     if (!is_readable(text, file)) return;
-    if (PasswordFile::parse(*text)) {
-      access_.password_file = *files_.copy(file.value, kPasswordSuffix, true);
-      return;
-    }
     std::vector<std::string> left_out;
-    access_.password_file =
-        files_.add(valid_passwords(*text, left_out), kPasswordSuffix, file.value, true);
+    host_.passwords = PasswordFile::parse(*text) ? *text : valid_passwords(*text, left_out);
+    if (!plugin_decides_logins_)
+      access_.password_file = host_.passwords == *text
+                                  ? *files_.copy(file.value, kPasswordSuffix, true)
+                                  : files_.add(host_.passwords, kPasswordSuffix, file.value, true);
+    if (left_out.empty()) return;
     files_.note(Kind::left_out,
                 fmt::format("{}these users have no password that can be checked, or are listed "
                             "twice: {}. Add them with 'tandemqctl passwd set'.",
@@ -142,6 +144,9 @@ class AccessTranslator {
       access_.error = "its access rules cannot be parsed. " + parsed.error().text;
       return;
     }
+    host_.rules = *text;
+    host_.has_acl_file = true;
+    if (plugin_decides_rights_) return;
     access_.acl_file = *files_.copy(file.value, kRuleSuffix, false);
     const auto has = [&](std::string_view word) { return text->find(word) != std::string::npos; };
     if (has("pattern deny"))
@@ -149,7 +154,7 @@ class AccessTranslator {
           Kind::differs,
           file.place +
               "a 'pattern deny' overrides a user's own rule; in Mosquitto the user's rule wins.");
-    if (has("user ") && passwords_.empty() && access_.anonymous)
+    if (has("user ") && passwords_.empty() && dynamics_.empty() && access_.anonymous)
       files_.note(Kind::differs,
                   file.place +
                       "without a password file a user name proves nothing: clients that "
@@ -159,24 +164,35 @@ class AccessTranslator {
   void translate_dynamic(const MosquittoValue& file) {
     const auto text = files_.read(file.value);
     if (!is_readable(text, file)) return;
-    auto users = translate_dynamic_security(text->empty() ? "{}" : *text);
+    host_.is_2_1 = settings_.is_2_1;
+    auto users = translate_dynamic_security(text->empty() ? "{}" : *text, host_);
     if (!users) {
       access_.error = fmt::format("'{}' cannot be parsed: {}.", file.value, users.error().text);
       return;
     }
-    access_.password_file = files_.add(users->passwords, kPasswordSuffix, file.value, true);
-    access_.acl_file = files_.add(users->rules, kRuleSuffix, file.value, false);
+    if (plugin_decides_logins_)
+      access_.password_file = files_.add(users->passwords, kPasswordSuffix, file.value, true);
+    if (plugin_decides_rights_)
+      access_.acl_file = files_.add(users->rules, kRuleSuffix, file.value, false);
     for (const std::string& note : users->notes) files_.note(Kind::left_out, file.place + note);
+    files_.note(
+        Kind::differs,
+        file.place +
+            "rules apply to a shared subscription without its $share/GROUP/, and unsubscribing is "
+            "always allowed. The default access covers no $ topics except $SYS and those that a "
+            "rule names. In a pattern, a name with '/' matches several levels.");
   }
 
   void deny_all_for_plugin() {
     access_.anonymous = false;
     const std::string& name = unknown_.front()->file;
     const std::string unused_rules = access_.acl_file;
+    // The operator may copy the unused rules over this file. The checksum makes a later import
+    // notice that such a copy is out of date.
     access_.acl_file =
         files_.add(fmt::format("# Mosquitto got access rights from its plugin {}. Until you write "
-                               "rules here, all access is refused.\n",
-                               name),
+                               "rules here, all access is refused.\n# Unused rules: {:x}\n",
+                               name, checksum(files_.text_of(unused_rules))),
                    kRuleSuffix, name, false);
     files_.note(Kind::left_out,
                 fmt::format("{}the plugin {} is not translated, and it may have controlled logins "
@@ -201,12 +217,21 @@ class AccessTranslator {
   std::vector<const MosquittoValue*> rules_;
   std::vector<const MosquittoValue*> dynamics_;
   std::vector<const MosquittoPlugin*> unknown_;
+  DynamicSecurityHost host_;
+  // Whether Mosquitto asks the dynamic security plugin. A file before it leaves nothing open.
+  bool plugin_decides_logins_ = false;
+  bool plugin_decides_rights_ = false;
 };
 
 }  // namespace
 
 Result<std::string> MosquittoFiles::read(const std::string& path) {
   return target_.read ? target_.read(path) : std::string();
+}
+
+std::string MosquittoFiles::text_of(const std::string& path) const {
+  const auto file = std::ranges::find(conf_.files, path, &MosquittoCopy::path);
+  return file == conf_.files.end() ? std::string() : file->text;
 }
 
 Result<std::string> MosquittoFiles::copy(const std::string& path, std::string_view suffix,

@@ -25,6 +25,8 @@ class MosquittoFiles {
                   bool is_secret);
   // Returns the file's content, or an empty string if MosquittoTarget::read is null.
   Result<std::string> read(const std::string& path);
+  // Returns the content of a new file, or an empty string if no new file has this path.
+  [[nodiscard]] std::string text_of(const std::string& path) const;
   void note(MosquittoNote::Kind kind, std::string text) {
     conf_.notes.push_back({kind, std::move(text)});
   }

@@ -1,7 +1,7 @@
 // Translates the file of Mosquitto's dynamic security plugin (2.0 and 2.1) into a password file and
-// an ACL file. In Mosquitto the rule with the highest priority decides. Here a deny rule always
-// wins, and forbids both publishing and receiving. The result may allow less, but never more. A
-// pure function; any thread.
+// an ACL file. The meaning of a role depends on the roles before it, so each sequence of roles that
+// a client has becomes one role. No client can publish to or receive a topic that Mosquitto kept
+// from it, and each lost right has a note. A pure function; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -12,14 +12,24 @@
 
 namespace tandemq {
 
+// The Mosquitto in which the plugin runs. The files decide whatever the plugin leaves open.
+struct DynamicSecurityHost {
+  std::string passwords{};  // The content of a valid password file.
+  std::string rules{};      // The content of a valid ACL file.
+  bool has_acl_file = false;
+  bool is_2_1 = false;  // If false, the plugin's file may still reveal version 2.1.
+};
+
 struct MosquittoUsers {
   std::string passwords;
   std::string rules;
   std::vector<std::string> notes;  // One message for each item that differs or was left out.
 };
 
-// Translates the plugin's JSON file, and returns the content of a password file and an ACL file.
-// Fails if the text is not a JSON object, or if a name or a topic contains a line break.
-Result<MosquittoUsers> translate_dynamic_security(std::string_view json);
+// Translates the plugin's JSON file, and returns the content of a password file and an ACL file,
+// which include those of the host. Fails if the text is not a JSON object, if a name or a topic
+// contains a line break, or if a deny rule cannot be written.
+Result<MosquittoUsers> translate_dynamic_security(std::string_view json,
+                                                  const DynamicSecurityHost& host = {});
 
 }  // namespace tandemq

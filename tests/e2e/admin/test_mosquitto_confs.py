@@ -8,6 +8,7 @@ import tempfile
 import pytest
 
 from support.ctl import Ctl
+from support.dynamic_security import compare_with_plugin
 from support.mosquitto_conf import DATA, Case, Moved, Pki
 from support.paths import DAEMON
 
@@ -65,3 +66,9 @@ def test_a_certificate_without_its_chain_is_warned_of(tmp_path, pki):
 
     assert "clients cannot verify it: append" in findings("server.pem")
     assert "cannot verify" not in findings("full.pem")
+
+
+@pytest.mark.once
+@pytest.mark.parametrize("seed", range(8))
+def test_random_roles_decide_as_in_the_dynamic_security_plugin(tmp_path, pki, seed):
+    compare_with_plugin(seed, tmp_path, pki)

@@ -77,8 +77,9 @@ TEST_CASE("what is forbidden stays forbidden, and the rest is not touched") {
   const MosquittoUsers users = translated(
       R"({"defaultACLAccess":{"publishClientReceive":true},"clients":[)" + client("ann", "r") +
       R"(],"roles":[)" +
-      role("r", rule("publishClientSend", "a/#") + "," + rule("publishClientSend", "a/b", false) +
-                    "," + rule("publishClientSend", "else", false)) +
+      role("r", rule("publishClientSend", "a/b", false) + "," + rule("publishClientSend", "a/#") +
+                    "," + rule("subscribePattern", "a/#") + "," +
+                    rule("publishClientSend", "else", false)) +
       "]}");
   const auto acl = Acl::parse(users.rules);
   REQUIRE(acl.has_value());
@@ -92,7 +93,8 @@ TEST_CASE("what is forbidden stays forbidden, and the rest is not touched") {
 TEST_CASE("users that cannot be taken over are left out and named") {
   const MosquittoUsers users =
       translated(R"({"clients":[)" + client("off", "r", R"(,"disabled":true)") + "," +
-                 client("bound", "r", R"(,"clientid":"panel")") + R"(,{"username":"none"}]})");
+                 client("bound", "r", R"(,"clientid":"panel")") +
+                 R"(,{"username":"odd","encoded_password":"?"}]})");
   CHECK(users.passwords.empty());
   CHECK(users.notes.size() == 3);
   CHECK_FALSE(translate_dynamic_security("nonsense").has_value());
@@ -102,4 +104,30 @@ TEST_CASE("users that cannot be taken over are left out and named") {
 TEST_CASE("a line break in a topic cannot add a rule to the ACL file") {
   CHECK_FALSE(translate_dynamic_security(R"({"roles":[{"acls":[{"topic":"a\nb"}]}]})").has_value());
   CHECK(translate_dynamic_security(R"({"roles":[{"textdescription":"a\nb"}]})").has_value());
+}
+
+TEST_CASE("a client without a password keeps its roles, and in 2.0 the password file's entry") {
+  const std::string json =
+      R"({"clients":[{"username":"ann","roles":[{"rolename":"r"}]}],"roles":[)" +
+      role("r", rule("publishClientSend", "a")) + "]}";
+  for (const bool is_2_1 : {false, true}) {
+    const auto users =
+        translate_dynamic_security(json, {.passwords = "ann:hash\n", .is_2_1 = is_2_1});
+    REQUIRE(users.has_value());
+    CHECK(users->passwords.empty() == is_2_1);
+    CHECK(Acl::parse(users->rules)->check({"c", "ann"}, Action::publish, "a").allowed);
+  }
+}
+
+TEST_CASE("a deny rule that names the client is never dropped") {
+  const auto with_ban = [](const std::string& topic) {
+    return R"({"changeIndex":1,"defaultACLAccess":{"publishClientSend":true},"anonymousGroup":"g",)"
+           R"("groups":[{"groupname":"g","roles":[{"rolename":"r"}]}],"roles":[)" +
+           role("r", rule("publishClientSend", topic, false)) + "]}";
+  };
+  const auto acl = Acl::parse(translated(with_ban("a/%c")).rules);
+  REQUIRE(acl.has_value());
+  CHECK(acl->check({"c", ""}, Action::publish, "b/c").allowed);
+  CHECK_FALSE(acl->check({"c", ""}, Action::publish, "a/c").allowed);
+  CHECK_FALSE(translate_dynamic_security(with_ban("a/x%c")).has_value());
 }
