@@ -73,12 +73,22 @@ service:
   # primary's machine then accepts them. Default: Local for LoadBalancer, Cluster for NodePort.
   externalTrafficPolicy: ""
   loadBalancerClass: ""
+  loadBalancerIP: ""  # Only for LoadBalancer: the address to ask for, such as the old broker's.
   loadBalancerSourceRanges: []
+  externalIPs: []  # Addresses that your network routes to the machines of the cluster.
+  # SingleStack (the default), PreferDualStack or RequireDualStack. With the last two, the broker
+  # also listens on IPv6.
+  ipFamilyPolicy: ""
   nodePorts: {}  # By the name of the port: mqtt, mqtts, ws, wss.
 
 persistence:
   size: 8Gi
   storageClass: ""  # Default: the cluster's. Local disks are enough, because the pair replicates.
+  # One claim for both pods, in place of a new one for each. Each pod uses a directory with its own
+  # name. The claim must be ReadWriteMany unless the pods share a machine, and its loss takes both
+  # copies of the data. To give each pod its own existing volume, leave this empty, and name the
+  # claims data-NAME-0 and data-NAME-1. It cannot be changed after the installation.
+  existingClaim: ""
 
 # The broker sizes its buffers by the memory limit. A CPU limit would pause it, which delays
 # heartbeats and can cause failovers.

@@ -388,7 +388,15 @@ def test_the_chart_renders_alerts_and_refuses_wrong_values(tmp_path):
     assert rules.count("alert:") == (ROOT / "etc/prometheus/tandemq.rules.yml").read_text().count(
         "alert:")
     assert 'up{pair="default/mq",job="tandemq"}' in rules
+    moved = render("persistence.existingClaim=old", "service.type=LoadBalancer",
+                   "service.loadBalancerIP=192.0.2.7", "service.externalIPs={192.0.2.8}",
+                   "service.ipFamilyPolicy=PreferDualStack").stdout
+    for part in ('claimName: "old"', "subPathExpr: $(POD_NAME)", 'loadBalancerIP: "192.0.2.7"',
+                 "- 192.0.2.8", "ipFamilyPolicy: PreferDualStack", "mqtt://[::]:1883"):
+        assert part in moved and part not in rendered
+    assert "volumeClaimTemplates" in rendered and "volumeClaimTemplates" not in moved
     for value, named in (("persistance.size=1Gi", "persistance"), ("service.type=Cloud", "type"),
+                         ("service.loadBalancerIP=192.0.2.7", "service.type=LoadBalancer"),
                          ("tls.required=true", "tls.existingSecret")):
         assert named in render(value).stderr
 

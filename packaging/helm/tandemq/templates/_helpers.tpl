@@ -103,6 +103,9 @@ mqtts: 8883
   {{- $path := ternary "/*" "" (hasPrefix "ws" $scheme) }}
   {{- $query := ternary $tls "" (has $scheme (list "mqtts" "wss")) }}
   {{- $listeners = append $listeners (print $scheme "://0.0.0.0:" $port $path $query) }}
+  {{- if hasSuffix "DualStack" ($.Values.service.ipFamilyPolicy | default "") }}
+    {{- $listeners = append $listeners (print $scheme "://[::]:" $port $path $query) }}
+  {{- end }}
 {{- end }}
 {{- $_ := set $all "listener" (join " " $listeners) }}
 {{- $managed := list }}

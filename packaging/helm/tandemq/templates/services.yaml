@@ -20,6 +20,18 @@ spec:
   {{- with $service.loadBalancerClass }}
   loadBalancerClass: {{ . | quote }}
   {{- end }}
+  {{- with $service.loadBalancerIP }}
+  {{- if ne $service.type "LoadBalancer" }}
+    {{- fail "service.loadBalancerIP needs service.type=LoadBalancer" }}
+  {{- end }}
+  loadBalancerIP: {{ . | quote }}
+  {{- end }}
+  {{- with $service.externalIPs }}
+  externalIPs: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with $service.ipFamilyPolicy }}
+  ipFamilyPolicy: {{ . }}
+  {{- end }}
   {{- with $service.loadBalancerSourceRanges }}
   loadBalancerSourceRanges: {{- toYaml . | nindent 4 }}
   {{- end }}

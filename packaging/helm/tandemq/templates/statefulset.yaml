@@ -1,4 +1,12 @@
 {{- $name := include "tandemq.name" . }}
+{{- $claim := .Values.persistence.existingClaim }}
+{{- if and $claim .Values.podAntiAffinity.required }}
+  {{- with lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim }}
+    {{- if not (has "ReadWriteMany" .spec.accessModes) }}
+      {{- fail (printf "persistence.existingClaim is not ReadWriteMany, so two machines cannot mount it: unset it, and provide the claims data-%s-0 and data-%s-1" $name $name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- $users := .Values.users.existingSecret }}
 {{- if .Values.users.initial }}{{ $users = print $name "-initial-users" }}{{ end }}
 {{- $secrets := dict "pair" (include "tandemq.secret" .) "users" $users "tls" .Values.tls.existingSecret -}}
@@ -60,6 +68,9 @@ spec:
             capabilities: {drop: [ALL]}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           env:
+            {{- if $claim }}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            {{- end }}
             {{- range $key, $value := include "tandemq.settings" . | fromJson }}
             - name: TANDEMQ_{{ $key | upper | replace "." "_" }}
               value: {{ $value | replace "$" "$$" | quote }}
@@ -88,7 +99,11 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 2
           volumeMounts:
-            - {name: data, mountPath: /var/lib/tandemq}
+            - name: data
+              mountPath: /var/lib/tandemq
+              {{- if $claim }}
+              subPathExpr: $(POD_NAME)
+              {{- end }}
             {{- range $volume, $secret := $secrets }}{{ if $secret }}
             - {name: {{ $volume }}, mountPath: /secrets/{{ $volume }}, readOnly: true}
             {{- end }}{{ end }}
@@ -101,6 +116,10 @@ spec:
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
         {{- if .Values.kafka.enabled }}{{ include "tandemq.kafka.container" . | nindent 8 }}{{ end }}
       volumes:
+        {{- with $claim }}
+        - name: data
+          persistentVolumeClaim: {claimName: {{ quote . }}}
+        {{- end }}
         {{- range $volume, $secret := $secrets }}{{ if $secret }}
         - name: {{ $volume }}
           secret: {secretName: {{ quote $secret }}, defaultMode: 0440}
@@ -111,6 +130,7 @@ spec:
         {{- end }}
         {{- if .Values.kafka.enabled }}{{ include "tandemq.kafka.volumes" . | nindent 8 }}{{ end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
+  {{- if not $claim }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
@@ -124,3 +144,4 @@ spec:
         resources:
           requests:
             storage: {{ .Values.persistence.size }}
+  {{- end }}
