@@ -51,6 +51,11 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
     last->second = setting.place;
     // A list in a variable or on the command line replaces an earlier list instead of extending it.
     if (is_first) clear_value(loaded.config, *option);
+    if (!is_first && setting.key == "listener" && setting.value.empty()) {
+      loaded.config.listeners.clear();
+      files.clear();
+      continue;
+    }
     std::erase(loaded.config.zero_keys, setting.key);
     if (is_ambiguous_zero(*option, setting.value)) loaded.config.zero_keys.push_back(setting.key);
     const auto done = set_value(loaded.config, *option, setting.value);

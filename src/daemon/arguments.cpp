@@ -8,6 +8,7 @@
 #include "bridge/bridge_text.hpp"
 #include "config/command_words.hpp"
 #include "config/files.hpp"
+#include "config/mosquitto_mount.hpp"
 #include "config/options/environment.hpp"
 #include "config/options/sample_config.hpp"
 #include "config/service_url.hpp"
@@ -189,6 +190,12 @@ Result<Arguments> parse_arguments(int argc, const char* const* argv) {
                         "--log.level=debug"});
   // --check-config reports these errors later, together with those of the file.
   if (!any_error(findings) || arguments.action == DaemonAction::check_config) return arguments;
+  const auto is_mosquitto = [](const std::string& word) {
+    return word == "mosquitto" || word == "/usr/sbin/mosquitto";
+  };
+  if (std::ranges::any_of(words, is_mosquitto))
+    return failure("The container's command starts Mosquitto: remove it. " +
+                   mosquitto_mount_advice());
   return failure(report_of(findings) + "Try: tandemqd --help\n");
 }
 

@@ -3,7 +3,9 @@
 #include "base/fmt.hpp"
 #include "config/check.hpp"
 #include "config/files.hpp"
+#include "config/mosquitto_mount.hpp"
 #include "config/options/environment.hpp"
+#include "os/files.hpp"
 #include "settings/config_items.hpp"
 #include "settings/managed_items.hpp"
 
@@ -12,6 +14,22 @@
 #include <string_view>
 
 namespace tandemq {
+namespace {
+
+// Returns whether this is a new single broker that has no setting by which a client could log in.
+bool is_unconfigured(const Config& config, const Arguments& arguments) {
+  const AuthConfig& auth = config.auth;
+  const auto has_own_logins = [](const ListenerConfig& listener) {
+    return listener.tls || listener.proxy_user || listener.auth.anonymous ||
+           listener.auth.password_file;
+  };
+  return arguments.users.empty() && config.users_file.empty() && auth.password_file.empty() &&
+         auth.jwt_keys.empty() && auth.http_url.empty() && auth.anonymous == "loopback" &&
+         std::ranges::none_of(config.listeners, has_own_logins) && !has_remote_node(config) &&
+         config.witness.listen.empty() && is_missing(config.data_dir + "/store");
+}
+
+}  // namespace
 
 LoadedConfig load_daemon_config(const Arguments& arguments, const StoredNodeId& stored_id) {
   LoadedConfig loaded = load_config(arguments.config_path, arguments.command_line, stored_id);
@@ -35,6 +53,10 @@ LoadedConfig load_daemon_config(const Arguments& arguments, const StoredNodeId& 
     note_unused("users.file (TANDEMQ_USERS_FILE)", "auth.password_file");
   if (!arguments.users.empty() && (has_file || manages_plain_users(config)))
     note_unused(kUsersVariable, has_file ? "auth.password_file" : "users.file");
+  if (const std::string advice = mosquitto_mount_advice(); !advice.empty())
+    findings.push_back(
+        {is_unconfigured(config, arguments) ? Finding::Severity::error : Finding::Severity::warning,
+         advice});
   return loaded;
 }
 

@@ -21,8 +21,8 @@ constexpr ConfigOption kNodeOptions[] = {
      "means all IPv4 addresses of the machine, and [::] all IPv6 addresses. The default ports are "
      "1883 (mqtt), 8883 (mqtts), 9001 (ws) and 9443 (wss). With port 0, the broker picks a free "
      "port and logs it. docs/reference/listeners.md lists the other parameters, which give a "
-     "listener its "
-     "own client certificates, proxies, users, access rules and limits."},
+     "listener its own client certificates, proxies, users, access rules and limits. An empty "
+     "value removes the listeners of earlier lines and files."},
     {"data.dir", [](Config& c) -> ConfigField { return &c.data_dir; }, any(), kAfterRestart,
      "The directory in which this node stores its write-ahead log (WAL) and its tables. Each "
      "running node needs a directory of its own."},
