@@ -22,6 +22,7 @@ from support.ports import is_listening
 from support.wait import TIMEOUT_S, wait_until
 
 PORT = 1883
+RULES = pathlib.Path("/etc/mosquitto/acl")
 DEVICES, MESSAGES = 20, 10
 SYSTEMCTL = """#!/bin/sh
 # Commands of the page: start, stop and disable --now UNIT, kill --signal=USR1 UNIT.
@@ -67,7 +68,9 @@ def make_machine(tools):
     run(f"install -D -m644 {ROOT}/packaging/tandemq.conf /etc/tandemq/tandemq.conf")
     run("mkdir -p /etc/tandemq/conf.d /var/lib/tandemq /run/tandemq")
     pathlib.Path("/etc/mosquitto/conf.d/local.conf").write_text(
-        f"listener {PORT}\nallow_anonymous true\n")
+        f"listener {PORT}\nallow_anonymous true\nacl_file {RULES}\n")
+    RULES.write_text("topic readwrite #\n")
+    RULES.chmod(0o644)
     pathlib.Path(tools, "systemctl").write_text(SYSTEMCTL)
     os.chmod(f"{tools}/systemctl", 0o755)
     os.environ["PATH"] = f"{tools}:{ROOT}/build/release:{TOOLS}:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -125,6 +128,7 @@ def main():
         present = fill()
         devices = []
         typed = commands("1. Translate the configuration")
+        typed.append(f"echo topic deny revoked >> {RULES}")
         typed += commands(sys.argv[1] if len(sys.argv) > 1 else "2. Move the data")
         for command in typed:
             run(command)
@@ -139,6 +143,7 @@ def main():
         lost = {device.number: device.taken for device in devices if device.taken != wanted}
         assert devices and not lost, f"wrong or lost: {lost}"
         with connect("looks", clean=True) as client:
+            assert client.subscribe("revoked").codes[0] == 0x80
             client.subscribe(("present", 1))
             print("retained:", client.take().payload.decode())
 

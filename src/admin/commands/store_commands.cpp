@@ -232,14 +232,16 @@ constexpr Command kStoreCommands[] = {
          "Migrates from Mosquitto 2. It translates the configuration, lists options without an "
          "equivalent, and imports sessions, subscriptions, queues, retained messages and wills. "
          "Stop Mosquitto first, and start the broker afterwards. If the broker is already running, "
-         "connected clients also get their queued messages.",
+         "connected clients also get their queued messages. A repeated import updates the "
+         "translated files; a changed database needs --replace.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {text("conf",
                         "The mosquitto.conf. Without --conf and --db, the one in /etc/mosquitto is "
-                        "used, and --out is /etc/tandemq/conf.d/60-mosquitto.conf."),
+                        "used, and --out is /etc/tandemq/conf.d/60-mosquitto.conf. In a container, "
+                        "the one in /mosquitto/config is used."),
                    text("db", "The mosquitto.db or mosquitto.sqlite3 (default: as configured)."),
-                   text("out", "Write the configuration to this new file instead of printing it."),
+                   text("out", "Write the configuration to this file instead of printing it."),
                    path("config",
                         "Import into the data.dir of this stopped broker (default: a running "
                         "broker, or else the data.dir in /etc/tandemq/tandemq.conf)."),

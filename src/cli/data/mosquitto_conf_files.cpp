@@ -1,5 +1,7 @@
 #include "cli/data/mosquitto_conf_files.hpp"
 
+#include "base/checksum.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "cli/config_files.hpp"
 #include "cli/data/offline_broker.hpp"
@@ -7,11 +9,15 @@
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
 #include "config/files.hpp"
+#include "config/mosquitto_mount.hpp"
 #include "os/files.hpp"
+#include "os/path_owner.hpp"
 #include "settings/config_history.hpp"
 
 #include <array>
 #include <filesystem>
+#include <map>
+#include <optional>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -84,7 +90,57 @@ Config current_settings(const AdminClient& client, std::string path, FileContent
 bool is_read_by_broker(const std::string& out) {
   std::error_code ignored;
   return fs::exists(kConfigFile, ignored) &&
-         fs::path(out).parent_path() == fs::path(kConfigFile).parent_path() / "conf.d";
+         (out == kMountedTranslation ||
+          fs::path(out).parent_path() == fs::path(kConfigFile).parent_path() / "conf.d");
+}
+
+// The changes that bring the files of an earlier translation up to date.
+struct TranslationUpdate {
+  std::vector<ConfigFile> to_write;
+  std::vector<std::string> to_remove;
+  std::vector<std::string> replaced;   // The files of the last translation that change.
+  std::vector<std::string> conflicts;  // The files that were edited, and would change.
+};
+
+// Compares each file with its new translation, and with the last one. `files` begins with the
+// settings. The file `record` has the checksum of `source` in its first line, and then a line
+// "CHECKSUM NAME" for each file of the last translation.
+TranslationUpdate plan_update(const std::vector<ConfigFile>& files, const std::string& source,
+                              const fs::path& record) {
+  const auto sum_of = [](const std::string& text) { return format_hex(checksum(text)); };
+  const std::string last_text = read_file(record).value_or("");
+  std::string_view lines = last_text;
+  const bool has_same_settings = take_until(lines, '\n') == sum_of(source);
+  std::map<std::string, std::string> last;
+  for (std::string_view line : split_lines(lines)) {
+    const std::string_view sum = take_word(line);
+    last[fs::path(line).filename()] = sum;
+  }
+  TranslationUpdate update;
+  std::string next_text = sum_of(source) + "\n";
+  for (const ConfigFile& file : files) {
+    const std::string name = fs::path(file.path).filename();
+    const bool exists = !is_missing(file.path);
+    const std::string last_sum = last[name];
+    const bool stays = exists && has_same_settings && &file == &files.front();
+    const std::string next_sum = stays ? last_sum : sum_of(file.content);
+    last.erase(name);
+    next_text += fmt::format("{} {}\n", next_sum, name);
+    const auto present_sum = read_file(file.path).map(sum_of);
+    if (exists && (next_sum == last_sum || present_sum == next_sum)) continue;
+    if (exists && present_sum != last_sum) update.conflicts.push_back(file.path);
+    if (!last_sum.empty()) update.replaced.push_back(file.path);
+    update.to_write.push_back(file);
+  }
+  for (const auto& [name, sum] : last) {
+    const std::string path = record.parent_path() / name;
+    if (is_missing(path)) continue;
+    (read_file(path).map(sum_of) == sum ? update.replaced : update.conflicts).push_back(path);
+    update.to_remove.push_back(path);
+  }
+  if (next_text != last_text)
+    update.to_write.push_back({record, next_text, ConfigFile::Readers::owner});
+  return update;
 }
 
 }  // namespace
@@ -105,27 +161,41 @@ MosquittoTarget mosquitto_target(const AdminClient& client, const std::string& o
   return target;
 }
 
-Result<void> write_mosquitto_conf(const MosquittoConf& conf, const std::string& out,
-                                  const std::string& text) {
+Result<std::vector<std::string>> write_mosquitto_conf(const MosquittoConf& conf,
+                                                      const std::string& out,
+                                                      const std::string& text,
+                                                      const std::string& source) {
   using Readers = ConfigFile::Readers;
-  std::error_code ignored;
-  if (fs::exists(out, ignored)) return failure("'{}' already exists, and is not overwritten.", out);
-  const Readers broker = ::getpwnam(kBrokerUser) == nullptr ? Readers::owner : Readers::broker;
+  // In a container, the files are in data.dir, and the broker may have any user id.
+  std::optional<ActingAs> acting;
+  if (out == kMountedTranslation) acting.emplace(owner_of(out));
+  const Readers broker =
+      acting || ::getpwnam(kBrokerUser) == nullptr ? Readers::owner : Readers::broker;
   std::vector<ConfigFile> files = {{out, text, Readers::all}};
   for (const MosquittoCopy& copy : conf.files)
     files.push_back({copy.path, copy.text, copy.is_secret ? broker : Readers::all});
+  const auto update = plan_update(files, source, fs::absolute(out).replace_extension(".imported"));
+  if (!update.conflicts.empty())
+    return failure(
+        "Nothing was imported, because a file that may have your own changes is not overwritten: "
+        "{}. Mosquitto's configuration now gives other content. Move each such file to another "
+        "directory, run this command again, and then repeat your changes. With --db and --config, "
+        "only data are imported.",
+        join(update.conflicts));
   const bool checks = is_read_by_broker(out);
   const bool was_good = checks && !any_error(read_settings(kConfigFile).findings);
   ::umask(0077);
   ConfigFiles written;
-  if (auto put = written.put(files); !put) return put;
+  for (const std::string& path : update.to_remove)
+    if (auto removed = written.remove(path); !removed) return tl::unexpected(removed.error());
+  if (auto put = written.put(update.to_write); !put) return tl::unexpected(put.error());
   const std::vector<Finding> findings =
       was_good ? read_settings(kConfigFile).findings : std::vector<Finding>();
   if (any_error(findings))
     return failure("The broker would not start with these settings, so nothing was written:\n" +
                    report_of(findings));
   written.keep();
-  return {};
+  return update.replaced;
 }
 
 }  // namespace tandemq

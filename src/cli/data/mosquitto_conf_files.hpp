@@ -6,6 +6,7 @@
 #include "migrate/mosquitto/mosquitto_conf.hpp"
 
 #include <string>
+#include <vector>
 
 namespace tandemq {
 
@@ -16,8 +17,13 @@ MosquittoTarget mosquitto_target(const AdminClient& client, const std::string& o
                                  const std::string& config);
 
 // Writes the configuration `text` to `out`, together with the files that it names: all or none.
-// Fails if `out` exists, or if the broker includes it and would no longer start.
-Result<void> write_mosquitto_conf(const MosquittoConf& conf, const std::string& out,
-                                  const std::string& text);
+// After an earlier import, changes only the files whose translation differs from the last one, so
+// edits to the others are kept. Returns the paths of the files that were replaced or removed. Fails
+// if such a file was edited, or if the broker includes `out` and would no longer start.
+// `source` is the text for a node with default settings, so it changes only if Mosquitto's do.
+Result<std::vector<std::string>> write_mosquitto_conf(const MosquittoConf& conf,
+                                                      const std::string& out,
+                                                      const std::string& text,
+                                                      const std::string& source);
 
 }  // namespace tandemq

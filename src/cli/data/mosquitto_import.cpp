@@ -3,6 +3,7 @@
 #include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "cli/data/import_sender.hpp"
+#include "cli/data/imported_database.hpp"
 #include "cli/data/offline_broker.hpp"
 #include "cli/data/transfer.hpp"
 #include "cli/output.hpp"
@@ -17,6 +18,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <memory>
@@ -125,6 +127,18 @@ class ImportTarget {
   }
 
   [[nodiscard]] const ImportSender::Send& send() const { return send_; }
+  [[nodiscard]] Result<ImportedDatabases> read_imports() const {
+    const ActingAs acting(user_);
+    return read_imported_databases(data_dir_);
+  }
+  Result<void> save_imports(const ImportedDatabases& all) const {
+    const ActingAs acting(user_);
+    return save_imported_databases(data_dir_, all);
+  }
+  Result<std::size_t> remove(const AdminClient& client, const ImportedDatabase& items) {
+    if (offline_) return offline_->remove_imported(items);
+    return remove_imported(client, items);
+  }
   [[nodiscard]] std::string bridges_path() const { return data_dir_ + "/mosquitto-bridges.jsonl"; }
   void open_bridges(std::ofstream& file) const {
     const ActingAs acting(user_);
@@ -147,6 +161,74 @@ class ImportTarget {
   std::string data_dir_;
   std::uint32_t session_expiry_v3_s_ = 0;
   UnixUser user_;  // The broker's user.
+};
+
+// Relates the import of a database to the earlier import of the same one.
+class ImportHistory {
+ public:
+  ImportHistory(ImportTarget& target, const std::string& path, Instant written)
+      : target_(target),
+        path_(std::filesystem::absolute(path).lexically_normal()),
+        current_{written} {}
+
+  // Fails if the database has changed since its last import, and may only be merged. A merge would
+  // keep everything that was removed, and queue the waiting messages a second time.
+  Result<void> begin(bool replaces) {
+    // A member of the socket's group may import into a running broker, but cannot enter data.dir.
+    if (auto read = target_.read_imports())
+      all_ = std::move(*read);
+    else
+      print_note("warning: " + read.error().text);
+    const auto earlier = all_.find(path_);
+    if (earlier == all_.end() && !all_.empty())
+      print_note(
+          fmt::format("This database is added to the data from '{}'. Only an import from "
+                      "that path with --replace removes them.",
+                      all_.begin()->first));
+    if (earlier == all_.end() || replaces || earlier->second.written_at == current_.written_at)
+      return {};
+    return failure(
+        "'{}' has changed since it was last imported, so no data were imported. Add --replace to "
+        "replace the sessions and retained messages of that import, including the messages queued "
+        "for them here. To add the database of another Mosquitto, give it another name.",
+        path_);
+  }
+
+  // Records a line. Each retained line follows its message directly.
+  void add(const Line& line) {
+    if (const auto* session = std::get_if<SessionLine>(&line))
+      current_.clients.insert(session->client);
+    if (const auto* message = std::get_if<MessageLine>(&line)) last_message_ = message->message;
+    if (std::holds_alternative<RetainedLine>(line)) current_.topics.insert(last_message_->topic);
+  }
+
+  // Removes the items that only the earlier import had.
+  Result<void> remove_lost(const AdminClient& client) {
+    ImportedDatabase& lost = all_[path_];
+    for (const std::string& name : current_.clients) lost.clients.erase(name);
+    for (const std::string& topic : current_.topics) lost.topics.erase(topic);
+    const std::size_t total = lost.clients.size() + lost.topics.size();
+    if (total == 0) return {};
+    return target_.remove(client, lost).map([total](std::size_t count) {
+      print_note(fmt::format(
+          "Removed {} of the {} sessions and retained messages that Mosquitto no "
+          "longer has.{}",
+          count, total, count == total ? "" : " Clients use, replaced or deleted the others."));
+    });
+  }
+
+  void save() {
+    all_[path_] = std::move(current_);
+    if (const auto saved = target_.save_imports(all_); !saved)
+      print_note("warning: a later import will not know about this one. " + saved.error().text);
+  }
+
+ private:
+  ImportTarget& target_;
+  const std::string path_;
+  ImportedDatabase current_;
+  ImportedDatabases all_;
+  MessageRef last_message_;
 };
 
 int check_db(const std::string& path, const MosquittoDbOptions& info) {
@@ -173,11 +255,14 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
       print_note("More lines were refused; the summary counts them.");
   };
   const bool replace = request.arguments.value("replace", false);
+  ImportHistory history(*target, path, info.written_at);
+  if (const auto begun = history.begin(replace); !begun) return print_error(begun.error());
   ImportSender sender(target->send(), replace ? ExistingSession::replace : ExistingSession::merge,
                       on_refused);
   Progress progress("lines sent");
   Result<void> sent;
   const auto to_broker = [&](Line&& line) {
+    history.add(line);
     if (sent) sent = sender.add(line_text(line));
     progress.show(sender.lines());
   };
@@ -189,10 +274,12 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
   const auto report = read_db(path, info, {to_broker, to_file});
   if (!report) return print_error(report.error());
   if (sent) sent = sender.finish();
+  if (sent && replace) sent = history.remove_lost(client);
   if (!sent) return print_error(sent.error());
   if (bridges.is_open() ? !bridges.flush() : bridges.fail())
     return print_error(fmt::format("'{}' cannot be written.", target->bridges_path()));
   if (const auto kept = target->keep(); !kept) return print_error(kept.error());
+  history.save();
   for (const std::string& note : *report) print_note(note);
   target->note_session_expiry();
   if (bridges.is_open())

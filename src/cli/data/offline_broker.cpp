@@ -1,5 +1,6 @@
 #include "cli/data/offline_broker.hpp"
 
+#include "broker/clients/ending.hpp"
 #include "config/files.hpp"
 #include "failover/eligibility.hpp"
 #include "failover/membership.hpp"
@@ -136,6 +137,28 @@ Result<Json> OfflineBroker::import_lines(const Json& arguments) {
   commit();
   if (!response) return tl::unexpected(std::move(response.error()));
   return to_json(*page, std::move(*response));
+}
+
+std::size_t OfflineBroker::remove_imported(const ImportedDatabase& items) {
+  const ActingAs acting(owner_);
+  const Instant written_at = items.written_at + log_ahead_;
+  std::size_t count = 0;
+  const auto remove = [&](const auto& action) {
+    Step step(primary_->broker().context(), now(), primary_->effects());
+    action(step);
+    if (++count % kImportPageLines == 0) commit();
+  };
+  for (const std::string& client : items.clients)
+    if (const Session* session = state_.find_session(client);
+        session != nullptr && session->opened_at == written_at)
+      remove(
+          [&](Step& step) { end_session_at_once(step, session->id, DropReason::session_ended); });
+  for (const std::string& topic : items.topics)
+    if (const MessageRef message = state_.find_retained(topic);
+        message && message->published_at <= written_at)
+      remove([&](Step& step) { step.apply(RetainedCleared{topic}); });
+  commit();
+  return count;
 }
 
 // If this process dies between the renames, the broker completes them when it starts.

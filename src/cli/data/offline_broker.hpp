@@ -6,6 +6,7 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
+#include "cli/data/imported_database.hpp"
 #include "config/config.hpp"
 #include "core/primary.hpp"
 #include "migrate/import_coordinator.hpp"
@@ -29,6 +30,8 @@ class OfflineBroker {
   [[nodiscard]] const State& state() const { return state_; }
   // Executes "import lines", and returns the response that a running broker would give.
   Result<Json> import_lines(const Json& arguments);
+  // Deletes the listed items unless clients have replaced them, and returns their number.
+  std::size_t remove_imported(const ImportedDatabase& items);
   // Makes the import final: replaces the store with the working copy. No other call may follow.
   Result<void> keep();
 

@@ -292,7 +292,8 @@ class ConfTranslator {
 
   void translate_connections() {
     MosquittoBridges bridges = translate_bridges(given_, target_.host, files_);
-    if (bridges.text.empty()) return;
+    // The bridges of an earlier import stay in the broker's log until their file is empty.
+    if (bridges.text.empty() && target_.current.bridge_file != target_.files + ".bridges") return;
     const std::string path =
         files_.add(std::move(bridges.text), ".bridges", "Mosquitto's connection blocks", false);
     conf_.bridge_sessions = std::move(bridges.sessions);

@@ -124,7 +124,7 @@ def test_the_translated_configuration_serves_its_users_and_their_rights(daemon, 
     assert done.returncode == 0 and done.stdout == b"", done.stderr
     assert b"mosquitto.conf:10: max_inflight_bytes: " in done.stderr
     again = nobody.run("import", "mosquitto", f"--conf={old.conf}", f"--out={conf}", "--no-db")
-    assert again.returncode == 1 and b"is not overwritten" in again.stderr
+    assert again.returncode == 0 and b"Updated" not in again.stderr
     printed = nobody.run("import", "mosquitto", f"--conf={old.conf}", f"--out={conf}", "--dry-run")
     assert printed.returncode == 0 and printed.stdout == conf.read_bytes()
     assert f"listener = mqtt://127.0.0.1:{old.port}" in conf.read_text()

@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import socket
 import struct
 import threading
@@ -18,6 +19,8 @@ from support.capabilities import OTHER_USER, require
 from support.client import Client
 from support.image import Container, Image, image_file
 from support.kafka_remote import RemoteKafka
+from support.mosquitto_conf import encoded
+from support.paths import ROOT
 from support.wait import TIMEOUT_S, wait_until
 
 pytestmark = pytest.mark.xdist_group("static")  # One worker runs make.
@@ -251,3 +254,32 @@ def test_keepalived_starts_from_the_settings_and_follows_the_role_file(images, n
     wait_until(has_address, "the virtual IP", keepalived.text)
     assert keepalived.stop() == 0
     assert not has_address()
+
+
+@pytest.mark.parametrize("user, importer", [("4242:0", "4242:0"), ("1883:1883", "0:0")])
+def test_the_volumes_of_mosquitto_lead_to_an_import(images, network, tmp_path, user, importer):
+    old = tmp_path / "old"
+    (old / "config").mkdir(parents=True)
+    shutil.copy(ROOT / "tests/data/mosquitto-2.0.11.db", old / "mosquitto.db")
+    (old / "config/passwd").write_text(f"ann:{encoded('secret')}\n")
+    (old / "config/mosquitto.conf").write_text(  # The image's own listener would clash with it.
+        f"listener 1883 {netns.address('clients', 'a')}\npassword_file /mosquitto/config/passwd\n"
+        "persistence true\npersistence_location /mosquitto/\nqueue_qos0_messages true\n")
+    for path in (old, *old.rglob("*")):
+        path.chmod(0o755)
+
+    def start(**options):
+        return Container(images["tandemq"], network, "a", tmp_path / "mq", {},
+                         mounts={"/mosquitto": old}, **options)
+
+    swapped = start(user=user)
+    assert swapped.process.wait(TIMEOUT_S) == 1
+    [instruction] = swapped.text().splitlines()
+    job = start(user=importer, capabilities=["dac_override"],
+                command=re.search("run '(.*?)'", instruction)[1].split())
+    assert job.process.wait(TIMEOUT_S) == 0, job.text()
+    broker = start(user=user)
+    broker.ctl("wait", "--role=primary", WAIT)
+    connected(network, "a", ("ann", "secret")).drop()
+    assert json.loads(broker.ctl("status", "--json"))["sessions"] > 1
+    assert "not been imported" not in broker.text()

@@ -72,9 +72,9 @@ class Container:
     and a user other than root has no capability and cannot gain one."""
 
     def __init__(self, image, network, host, directory, variables, user="4242:0", capabilities=(),
-                 mounts=None, emulator=()):
+                 mounts=None, emulator=(), command=None):
         """The name of `directory` becomes the host name. `mounts` maps paths in the container to
-        paths outside. `emulator` stands before each program."""
+        paths outside. `emulator` stands before each program. `command` replaces the entry point."""
         require(MOUNTS)
         require(OTHER_USER)
         settings = image.config["config"]
@@ -104,7 +104,7 @@ class Container:
                 host, ["unshare", "--pid", "--fork", "--kill-child", "--mount", "--uts",
                        "sh", "-ec", ENTER, "enter", directory.name, image.root,
                        *(word for path, source in mounts.items() for word in (source, path)), "--",
-                       *self.confined, *settings["Entrypoint"]],
+                       *self.confined, *(command or settings["Entrypoint"])],
                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log)
         with self.process.stdout as output:
             assert output.readline() == b"entered\n", self.text()
