@@ -11,6 +11,22 @@
 namespace tandemq {
 namespace {
 
+// Returns whether an unfinished walk belongs to a QoS 0 entry that `subscription` has replaced
+// within one SUBSCRIBE. No other subscription with this option has a walk.
+bool is_qos0_fetch(const Subscription& subscription) {
+  return subscription.options.retain_handling == RetainHandling::do_not_send;
+}
+
+// Begins the walk of the entry that followed a QoS 0 fetch, which MQTT 3 cannot decline.
+void repeat_after_qos0_fetch(Step& step, const Connection& connection, const std::string& filter) {
+  if (!connection.bridge || connection.version == mqtt::Version::v5) return;
+  Subscription subscription = *step.state.subscriptions().find(filter, connection.session);
+  if (!is_qos0_fetch(subscription)) return;
+  subscription.options.retain_handling = RetainHandling::send;
+  step.apply(Subscribed{connection.session, filter, encode_options(subscription.options), 0});
+  begin_retained(step, connection.session, filter);
+}
+
 constexpr std::size_t kPageTopics = 500;  // The total for all walks, well under a millisecond.
 constexpr std::size_t kProbedTopics = 4;  // Enough to see that most filters match nothing.
 
@@ -46,6 +62,7 @@ std::size_t send_page(Step& step, Connection& connection, const std::string& fil
     if (!is_wanted(step, connection, subscription, *message)) continue;
     auto qos =
         std::min<std::uint8_t>(subscription.options.qos, static_cast<std::uint8_t>(message->qos));
+    if (is_qos0_fetch(subscription)) qos = 0;
     if (qos == 0 && connection.origin->bridge) qos = 1;  // See broker/bridging/bridge_retained.hpp.
     if (qos > 0 && is_full(step.context, session, message->size())) {
       if (session.outgoing.queued_count() > 0) {
@@ -107,6 +124,7 @@ void continue_retained(Step& step, Connection& connection) {
     scanned += 1 + send_page(step, connection, filter, cursor,
                              kPageTopics - std::min(scanned, kPageTopics - 1));
     step.apply(RetainedProgress{session.id, filter, cursor.from, cursor.done});
+    if (cursor.done) repeat_after_qos0_fetch(step, connection, filter);
     walks = step.state.retained_walks(session.id);
     if (walks == nullptr) return;
     if (!cursor.done || !connection.page_sent || scanned >= kPageTopics || step.must_yield())

@@ -138,6 +138,16 @@ bool wants_retained(const Subscription& subscription, std::string_view filter, b
   return false;
 }
 
+// Returns whether the entry raises the QoS of a filter whose retained messages the same SUBSCRIBE
+// has requested with QoS 0, as a bridge does. Those messages keep QoS 0 [MQTT-3.8.4-5].
+bool follows_qos0_fetch(const Connection& connection, const Subscribing& all,
+                        const mqtt::SubscribeEntry& entry) {
+  const auto earlier = all.retained.find(entry.filter);
+  if (earlier == all.retained.end() || earlier->second.options.qos != 0) return false;
+  if (connection.version != mqtt::Version::v5) return connection.bridge;
+  return static_cast<RetainHandling>(entry.retain_handling) == RetainHandling::send_if_new;
+}
+
 void subscribe_to(Step& step, Connection& connection, Subscribing& all,
                   const mqtt::SubscribeEntry& entry) {
   const auto rejection = check_filter(step, connection, entry);
@@ -151,7 +161,10 @@ void subscribe_to(Step& step, Connection& connection, Subscribing& all,
       note_denied(step, connection.client_id, kSubscribeTo, entry.filter);
     return all.ack.reasons.push_back(reason);
   }
-  const Subscription subscription = subscription_of(connection, entry, all.identifier);
+  Subscription subscription = subscription_of(connection, entry, all.identifier);
+  const bool keeps_fetch = follows_qos0_fetch(connection, all, entry);
+  // The log needs no further state for the fetch; see is_qos0_fetch().
+  if (keeps_fetch) subscription.options.retain_handling = RetainHandling::do_not_send;
   const bool is_new = step.state.subscriptions().find(entry.filter, connection.session) == nullptr;
   step.apply(Subscribed{connection.session, entry.filter, encode_options(subscription.options),
                         all.identifier});
@@ -160,7 +173,7 @@ void subscribe_to(Step& step, Connection& connection, Subscribing& all,
   if (is_shared(entry.filter)) join_group(step, connection.session, entry.filter);
   // [MQTT-3.8.4-3]: retained messages are sent again. If the client has asked for those of new
   // subscriptions only, the rest of them must not be lost.
-  if (subscription.options.retain_handling != RetainHandling::send_if_new)
+  if (!keeps_fetch && subscription.options.retain_handling != RetainHandling::send_if_new)
     end_retained(step, connection.session, entry.filter);
   all.ack.reasons.push_back(static_cast<ReasonCode>(subscription.options.qos));
   if (!wants_retained(subscription, entry.filter, is_new)) return;
