@@ -230,6 +230,7 @@ void BridgeLink::start_local() {
 void BridgeLink::advance() {
   const std::size_t backlog_max = callbacks_.bounds.backlog;
   protocol_->set_congested(remote_->backlog() >= backlog_max);
+  if (protocol_->take_first_acceptance()) callbacks_.mark_joined(settings_);
   const auto packets = protocol_->take_packets();
   remote_->queue(packets.remote);
   local_->queue(packets.local);

@@ -69,6 +69,7 @@ struct BridgeCallbacks {
   // thread.
   std::function<void(const BridgeSettings&, std::function<void(BridgeSession)> response)>
       find_session;
+  std::function<void(const BridgeSettings&)> mark_joined;  // Adds kJoinedMark to that session.
   // Queues the retained messages that the remote broker lacks, and responds with the topics that
   // both brokers have. `response` may be called on any thread.
   std::function<void(const BridgeSettings&, BridgeComparison,

@@ -74,7 +74,7 @@ BridgeProtocol::BridgeProtocol(const BridgeSettings& settings, BridgeConnectOpti
     : settings_(settings),
       options_(std::move(options)),
       session_(std::move(session)),
-      joined_(session_.filters.contains(client_of(settings) + "/joined")),
+      joined_(session_.filters.contains(client_of(settings) + std::string(kJoinedMark))),
       session_flag_(options_.session_flag),
       denied_(options_.denied),
       denied_at_(now),
@@ -193,8 +193,9 @@ void BridgeProtocol::on_remote_packet(mqtt::Packet&& packet, Instant now) {
 
 // Returns true for a message that the local broker already has: an echo, or a compared one.
 bool BridgeProtocol::is_own(const mqtt::Publish& packet) {
-  if (is_v5() || (phase_ == Phase::comparing && packet.retain)) return false;
+  if (is_v5()) return false;
   if (packet.retain && compare_.repeats.erase(BridgeEchoes::digest_of(packet)) > 0) return true;
+  if (is_fetched(packet)) return false;
   // Such a broker gets a SUBSCRIBE on each connection, and sets RETAIN only in response to it.
   if (packet.retain && limits_.hides_session && !options_.dialect.announces_bridge)
     if (const auto topic = incoming_.translate(packet.topic); topic && goes_out(*topic->row))

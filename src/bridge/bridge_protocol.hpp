@@ -35,6 +35,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 namespace tandemq {
@@ -44,6 +45,8 @@ class BridgeSuspects;
 
 // The mark of a bridge that an operator has paused. It is appended to the local client id.
 inline constexpr std::string_view kPausedMark = "/paused";
+// The mark of a bridge whose remote session is its own, and must not be discarded.
+inline constexpr std::string_view kJoinedMark = "/joined";
 
 // A snapshot of the bridge's session on the local broker.
 struct BridgeSession {
@@ -202,6 +205,9 @@ class BridgeProtocol {
   // The caller passes the topics that both have to on_comparison_result().
   std::optional<BridgeComparison> take_comparison_request();
   void on_comparison_result(const std::set<std::string>& both);
+  // Returns true once, when the remote broker first accepts the bridge. The caller then stores
+  // kJoinedMark, because the connection may end before the local one begins.
+  bool take_first_acceptance() { return std::exchange(is_first_acceptance_, false); }
   std::vector<std::string> take_warnings();  // Returns new messages for the log.
   std::vector<Dropped> take_dropped();
   [[nodiscard]] const std::optional<End>& end() const { return end_; }
@@ -232,10 +238,10 @@ class BridgeProtocol {
     bool more = false;             // Whether a retained message arrived since the last PINGREQ.
     bool complete = false;         // Whether the last retained message has arrived.
     bool request_ready = false;
-    // The temporary MQTT 3 subscriptions. They are removed afterwards, because RabbitMQ 3 would
-    // keep them alongside those with another QoS.
-    std::vector<std::string> subscribed;
-    // The digests of retained messages that the next MQTT 3 SUBSCRIBE will deliver again.
+    std::size_t pongs_due = 0;         // The PINGRESPs up to the one that ends the current page.
+    std::set<std::string> fetched;     // The remote filters whose retained messages are requested.
+    std::set<std::string> subscribed;  // The remote filters that need no further SUBSCRIBE.
+    // The digests of retained messages that an MQTT 3 broker will deliver a second time.
     std::unordered_set<std::uint64_t> repeats;
   };
   struct Early {  // Remote packets that arrive before the bridge is serving.
@@ -271,6 +277,13 @@ class BridgeProtocol {
   void update_session_flag();
   void compare();
   void on_packet_while_comparing(mqtt::Packet&& packet);
+  void subscribe_for_comparison();
+  void await_page();
+  [[nodiscard]] bool keeps_retain_flag() const {
+    return is_v5() || options_.dialect.announces_bridge;
+  }
+  [[nodiscard]] bool is_fetched(const mqtt::Publish& message) const;
+  bool record_remote_topic(const std::string& topic);  // Returns whether the topic was added.
   void record_retained(mqtt::Publish&& message);
   void join();
   void restore_remote_subscriptions(bool session_present);
@@ -278,6 +291,7 @@ class BridgeProtocol {
   // Queues as many SUBSCRIBE packets for the remote broker as the entries need. `identifier` is
   // their Subscription Identifier, or 0 for none.
   void send_subscribe(std::vector<mqtt::SubscribeEntry> wanted, std::uint32_t identifier);
+  [[nodiscard]] bool has_remote_subscription(std::string_view filter) const;
   void unsubscribe_remote(const std::vector<std::string>& filters);
   void follow_demand();
   [[nodiscard]] std::vector<mqtt::SubscribeEntry> remote_subscriptions();
@@ -321,6 +335,7 @@ class BridgeProtocol {
   void fetch_retained();
   void watch_echoes();
   void ping();
+  void send_ping();
 
   const BridgeSettings& settings_;
   BridgeLineIndex incoming_{settings_.topics, BridgeDirection::in};
@@ -329,6 +344,7 @@ class BridgeProtocol {
   const BridgeSession session_;
   const bool joined_;  // Whether the bridge has connected before.
   Phase phase_ = Phase::connecting;
+  bool is_first_acceptance_ = false;
   bool session_present_ = false;
   SessionFlag session_flag_;
   Comparing compare_;

@@ -90,6 +90,7 @@ void BridgeProtocol::on_connack(const mqtt::Connack& packet) {
   read_limits(packet.properties);
   session_present_ = packet.session_present && !options_.after_loss;
   if (is_probe()) return finish(End::Kind::probed, "it connects again");
+  is_first_acceptance_ = !joined_ && !settings_.clean_session;
   update_session_flag();
   // A broker that has lost the session may have been upgraded, so its QoS 2 gets another chance.
   if (!is_v5() && !has_lost_session_ && session_.filters.contains(client_of(settings_) + "/qos1"))

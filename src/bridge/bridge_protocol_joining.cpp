@@ -5,19 +5,17 @@
 #include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_suspects.hpp"
 #include "bridge/bridge_topics.hpp"
-#include "mqtt/via.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-using mqtt::PropertyId;
 using mqtt::QoS;
 
-constexpr std::size_t kFiltersPerPacket = 8;    // The limit of AWS IoT.
 constexpr std::size_t kDemandedAtOnce = 1'000;  // The most filters that await a SUBACK.
 constexpr std::size_t kDeniedLogged = 20;       // The most denied filters that are logged.
 // The memory of an element of a std::set or std::map, without its text.
@@ -63,9 +61,8 @@ std::vector<std::string> marked_remote_filters(const BridgeSettings& settings,
 // ---------------------------------------------------------------- retained messages of both sides
 
 // Fetches the remote retained messages. Mosquitto and tandemq send them all before they respond to
-// a later PINGREQ. They are requested with QoS 0, so that none waits for an acknowledgement.
+// a later PINGREQ.
 void BridgeProtocol::compare() {
-  std::vector<mqtt::SubscribeEntry> wanted;
   const auto all = qos_by_filter(remote_subscriptions());
   // The other site may have lost retained messages that it was sent.
   const bool again = has_lost_session_;
@@ -78,44 +75,84 @@ void BridgeProtocol::compare() {
         session_.filters.contains(local_mark(settings_, row.local_prefix + row.filter));
     if (was_sent ? !again : !comes) continue;
     compare_.request.filters.push_back(row.local_prefix + row.filter);
-    if (comes) wanted.push_back({filter, QoS::at_most_once, true, true, 0});
+    if (comes) compare_.fetched.insert(filter);
   }
   if (compare_.request.filters.empty()) return join();
   phase_ = Phase::comparing;
-  if (!is_v5())
-    for (const mqtt::SubscribeEntry& one : wanted) compare_.subscribed.push_back(one.filter);
-  send_subscribe(std::move(wanted), 0);
-  packets_.remote.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
+  subscribe_for_comparison();
+  await_page();
+}
+
+// Gives every line its subscription at once, so that the remote broker queues messages even if the
+// connection ends during the comparison.
+void BridgeProtocol::subscribe_for_comparison() {
+  std::vector<mqtt::SubscribeEntry> others;
+  for (mqtt::SubscribeEntry& entry : remote_subscriptions()) {
+    if (compare_.fetched.contains(entry.filter)) {
+      compare_.subscribed.insert(entry.filter);
+      entry.retain_handling = 0;
+      subscribe_remote({std::move(entry)});
+    } else if (!has_remote_subscription(entry.filter) && !denied_.contains(entry.filter)) {
+      // Other retained messages could hold up the fetched ones, so MQTT 5 requests them later.
+      if (!is_v5()) compare_.subscribed.insert(entry.filter);
+      entry.retain_handling = 2;
+      others.push_back(std::move(entry));
+    }
+  }
+  subscribe_remote(std::move(others));
+}
+
+void BridgeProtocol::await_page() {
+  send_ping();
+  compare_.pongs_due = acks_.pings.size();
+}
+
+// Returns whether the message belongs to the comparison, as opposed to being newly published.
+bool BridgeProtocol::is_fetched(const mqtt::Publish& message) const {
+  if (phase_ != Phase::comparing || compare_.complete || !message.retain) return false;
+  if (keeps_retain_flag() && message.qos != QoS::at_most_once) return false;
+  return is_valid_name(message.topic) &&
+         std::ranges::any_of(incoming_.overlapping_rows(message.topic), [this](const auto* row) {
+           return compare_.fetched.contains(row->remote_prefix + row->filter);
+         });
 }
 
 void BridgeProtocol::on_packet_while_comparing(mqtt::Packet&& packet) {
-  if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) {
-    if (const auto pending = pending_subscribes_.extract(suback->packet_id))
-      record_denial(pending.mapped(), *suback);
-    return;
-  }
   if (std::holds_alternative<mqtt::Ping>(packet)) {
-    if (std::exchange(compare_.more, false))  // They may come in pages.
-      packets_.remote.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
-    else if (!std::exchange(compare_.complete, true))
-      compare_.request_ready = true;
+    if (compare_.complete || --compare_.pongs_due > 0) return;
+    if (std::exchange(compare_.more, false)) return await_page();
+    compare_.complete = compare_.request_ready = true;
     return;
   }
   auto* const message = std::get_if<mqtt::Publish>(&packet);
-  if (message == nullptr || !message->retain || message->qos != QoS::at_most_once)
-    return on_packet_while_joining(std::move(packet));
-  if (!compare_.complete) record_retained(std::move(*message));
+  if (message != nullptr && is_fetched(*message)) return record_retained(std::move(*message));
+  if (message != nullptr && message->retain && is_valid_name(message->topic))
+    if (const auto name = incoming_.translate(message->topic)) {
+      record_remote_topic(name->topic);
+      compare_.remote_messages.erase(name->topic);  // The fetched value must not replace this one.
+    }
+  on_packet_while_joining(std::move(packet));
+}
+
+bool BridgeProtocol::record_remote_topic(const std::string& topic) {
+  const bool is_new = compare_.topics_bytes <= options_.bounds.comparison &&
+                      compare_.request.remote_topics.insert(topic).second;
+  if (is_new) compare_.topics_bytes += kNodeBytes + topic.size();
+  return is_new;
 }
 
 void BridgeProtocol::record_retained(mqtt::Publish&& message) {
   compare_.more = true;
+  acknowledge_remote(message);  // An interrupted comparison fetches the message again.
+  message.qos = QoS::at_most_once;
+  message.packet_id = 0;
+  message.dup = false;
   auto name = incoming_.translate(message.topic);
   if (!name) return;
-  if (compare_.topics_bytes <= options_.bounds.comparison &&
-      compare_.request.remote_topics.insert(name->topic).second) {
-    compare_.topics_bytes += kNodeBytes + name->topic.size();
-    if (!is_v5()) compare_.repeats.insert(BridgeEchoes::digest_of(message));
-  }
+  const bool comes_again =
+      !is_v5() && keeps_retain_flag() && std::min(name->row->qos, settings_.max_qos) > 0;
+  if (record_remote_topic(name->topic) && comes_again)
+    compare_.repeats.insert(BridgeEchoes::digest_of(message));
   // Keep the message only for a new topic line. Otherwise it may also be arriving with a higher
   // QoS, or its deletion may be queued locally.
   const auto is_new = [&](const BridgeTopic* row) {
@@ -154,7 +191,6 @@ void BridgeProtocol::on_comparison_result(const std::set<std::string>& both) {
   for (auto& [topic, message] : std::exchange(compare_.remote_messages, {}))
     if (!both.contains(topic)) early_.packets.emplace_back(std::move(message));
   if (early_.connected_locally) forward_early();
-  unsubscribe_remote(compare_.subscribed);
   join();
 }
 
@@ -183,14 +219,22 @@ std::vector<mqtt::SubscribeEntry> BridgeProtocol::remote_subscriptions() {
   return all;
 }
 
+bool BridgeProtocol::has_remote_subscription(std::string_view filter) const {
+  return session_present_ && session_.filters.contains(remote_mark(settings_, filter));
+}
+
 // With MQTT 5, subscribes to everything again, which does not resend retained messages. This covers
 // a remote session that has no subscriptions because the last connection ended before SUBSCRIBE
 // arrived.
 void BridgeProtocol::restore_remote_subscriptions(bool session_present) {
   std::vector<mqtt::SubscribeEntry> wanted = remote_subscriptions();
   const auto fixed = qos_by_filter(wanted);
-  const std::set<std::string> compared(compare_.subscribed.begin(), compare_.subscribed.end());
-  std::set<std::string> kept;
+  // A comparison or an interrupted connection may have subscribed without the retained messages.
+  if (session_present_ || options_.after_loss || compare_.complete)
+    for (mqtt::SubscribeEntry& entry : wanted)
+      if (entry.retain_handling == 1 && !has_remote_subscription(entry.filter))
+        entry.retain_handling = 0;
+  std::set<std::string> kept = compare_.subscribed;
   std::vector<std::string> old;
   for (const std::string& filter : marked_remote_filters(settings_, session_)) {
     if (!session_present) break;
@@ -198,11 +242,9 @@ void BridgeProtocol::restore_remote_subscriptions(bool session_present) {
     // Retained messages that were published with QoS 0 were not queued for the bridge.
     if (is_fixed && may_come_twice(incoming_.overlap_of(filter)))
       stale_.push_back({filter, fixed.at(filter), true, true, 0});
-    // After a restart Mosquitto has the session, but not its shared subscriptions.
-    const bool again = is_v5() || is_shared(filter) || compared.contains(filter);
     if (!is_fixed && demand_.wanted.empty()) {
       old.push_back(filter);
-    } else if (!is_fixed || !again) {  // follow_demand() decides about those that are not fixed.
+    } else if (!is_fixed || !is_v5()) {  // follow_demand() decides about those that are not fixed.
       kept.insert(filter);
       remote_filters_.insert(filter);
     }
@@ -254,55 +296,6 @@ void BridgeProtocol::follow_demand() {
   packets_.local.emplace_back(std::move(marks));
 }
 
-void BridgeProtocol::unsubscribe_remote(const std::vector<std::string>& filters) {
-  for (std::size_t i = 0; i < filters.size(); i += kFiltersPerPacket) {
-    mqtt::Unsubscribe packet;
-    packet.packet_id = free_packet_id();
-    for (std::size_t k = i; k < std::min(filters.size(), i + kFiltersPerPacket); ++k)
-      packet.filters.push_back(filters[k]);
-    packets_.remote.emplace_back(std::move(packet));
-  }
-}
-
-// Gives overlapping filters the same QoS and an identifier each, for BridgeCopies.
-void BridgeProtocol::subscribe_remote(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand) {
-  std::vector<mqtt::SubscribeEntry> others;
-  for (mqtt::SubscribeEntry& one : wanted) {
-    const BridgeLineIndex::Overlap overlap = incoming_.overlap_of(one.filter);
-    const bool overlaps = overlap.lines > 1;
-    if (overlaps && limits_.subscription_ids)
-      one.qos = std::max(one.qos, static_cast<QoS>(overlap.qos_max));
-    if (overlaps && !on_demand && limits_.subscription_ids) {
-      send_subscribe({one}, BridgeCopies::identifier_of(one.filter));
-      continue;
-    }
-    if (overlaps && !on_demand)
-      warnings_.push_back(
-          fmt::format("'{}' overlaps another line, and the other site has no Subscription "
-                      "Identifiers: it may send a message once for each line",
-                      one.filter));
-    others.push_back(std::move(one));
-  }
-  send_subscribe(std::move(others),
-                 on_demand && limits_.subscription_ids ? mqtt::kDemandIdentifier : 0);
-}
-
-void BridgeProtocol::send_subscribe(std::vector<mqtt::SubscribeEntry> wanted,
-                                    std::uint32_t identifier) {
-  for (std::size_t i = 0; i < wanted.size(); i += kFiltersPerPacket) {
-    mqtt::Subscribe packet;
-    packet.packet_id = free_packet_id();
-    if (identifier != 0) packet.properties.add(PropertyId::subscription_identifier, identifier);
-    const std::size_t end = std::min(wanted.size(), i + kFiltersPerPacket);
-    for (std::size_t k = i; k < end; ++k) {
-      if (is_shared(wanted[k].filter)) wanted[k].no_local = false;  // [MQTT-3.8.3-4]
-      pending_subscribes_[packet.packet_id].push_back(wanted[k]);
-      packet.entries.push_back(std::move(wanted[k]));
-    }
-    packets_.remote.emplace_back(std::move(packet));
-  }
-}
-
 // Remembers the first denied filter, because RabbitMQ closes the connection after such a SUBACK.
 void BridgeProtocol::record_denial(const std::vector<mqtt::SubscribeEntry>& pending,
                                    const mqtt::SubscriptionAck& packet) {
@@ -316,13 +309,16 @@ void BridgeProtocol::on_suback(const mqtt::SubscriptionAck& packet) {
   if (pending == pending_subscribes_.end()) return;  // An UNSUBACK.
   if (denied_.empty()) denied_at_ = now_;
   record_denial(pending->second, packet);
+  std::span<const mqtt::ReasonCode> reasons = packet.reasons;
+  // Skip the response to the first entry of fetch_with_qos0().
+  if (reasons.size() > pending->second.size()) reasons = reasons.subspan(1);
   mqtt::Subscribe marks;
   for (std::size_t i = 0; i < pending->second.size(); ++i) {
     const std::string& filter = pending->second[i].filter;
-    if (i < packet.reasons.size() && !is_error(packet.reasons[i])) {
+    if (i < reasons.size() && !is_error(reasons[i])) {
       // MQTT 3 has no other way to say that it lacks QoS 2.
       if (!is_v5() && pending->second[i].qos == QoS::exactly_once &&
-          packet.reasons[i] == mqtt::ReasonCode::granted_qos1)
+          reasons[i] == mqtt::ReasonCode::granted_qos1)
         disable_qos2();
       remote_filters_.insert(filter);
       denied_.erase(filter);
@@ -335,7 +331,7 @@ void BridgeProtocol::on_suback(const mqtt::SubscriptionAck& packet) {
   }
   pending_subscribes_.erase(pending);
   if (phase_ == Phase::joining && pending_subscribes_.empty()) return join_local();
-  if (phase_ == Phase::joining) return;
+  if (phase_ != Phase::serving) return;
   marks.packet_id = free_packet_id();
   if (!marks.entries.empty()) packets_.local.emplace_back(std::move(marks));
   follow_demand();
@@ -370,7 +366,7 @@ void BridgeProtocol::join_local() {
   mqtt::Subscribe wanted;
   wanted.entries = local_subscriptions(settings_);
   std::vector<std::string> marks;
-  if (!settings_.clean_session) marks.push_back(client_of(settings_) + "/joined");
+  if (!settings_.clean_session) marks.push_back(client_of(settings_) + std::string(kJoinedMark));
   if (lacks_qos2_) marks.push_back(client_of(settings_) + "/qos1");
   mqtt::Subscribe fetched;  // Marks that follow the retained messages fetched from the other site.
   const std::set<std::string> compared(compare_.request.filters.begin(),

@@ -33,7 +33,7 @@ void BridgeProtocol::tick(Instant now) {
     connect_local();
     forward_early();
   }
-  if (phase_ == Phase::joining || phase_ == Phase::serving) ping();
+  if (was_accepted()) ping();
   if (phase_ != Phase::serving) return;
   retry_denied();
   fetch_retained();
@@ -116,8 +116,12 @@ void BridgeProtocol::ping() {
   const Milliseconds usual =
       (limits_.keep_alive_s > 0 ? limits_.keep_alive_s : settings_.keep_alive_s) * 500ms;
   if (now_ - pinged_at_ < (is_silent ? std::min(usual, kSilenceBeforePing) : usual)) return;
-  pinged_at_ = now_;
   if (is_silent) checks_silence_ = false;
+  send_ping();
+}
+
+void BridgeProtocol::send_ping() {
+  pinged_at_ = now_;
   if (acks_.pings.size() < kPingsTrackedMax) acks_.pings.push_back(now_);
   if (options_.suspects != nullptr) options_.suspects->record_ping();
   packets_.remote.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});

@@ -109,6 +109,13 @@ Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<Logger> log
       reply(bridge_session(primary, settings, now, Entropy().take()));
     });
   };
+  callbacks_.mark_joined = [&runner](const BridgeSettings& settings) {
+    runner.post([client_id = client_of(settings)](Primary& primary, Instant now) {
+      Step step(primary.broker().context(), now, primary.effects());
+      if (step.state.find_session(client_id) == nullptr) return;  // The bridge was removed.
+      set_mark(step, client_id, client_id + std::string(kJoinedMark), true);
+    });
+  };
   callbacks_.compare = [&runner](const BridgeSettings& settings, BridgeComparison request,
                                  OnCompared reply) {
     compare_page(runner, std::make_shared<CompareJob>(CompareJob{client_of(settings),

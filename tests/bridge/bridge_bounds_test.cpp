@@ -57,8 +57,6 @@ TEST_CASE("with too many retained topics at the other site, none is compared or 
   talk.compare(std::move(theirs));
   CHECK(talk.question->filters.empty());
   CHECK(talk.protocol.take_dropped().back().reason.starts_with("the other site has too many"));
-  const auto wanted = talk.there<mqtt::Subscribe>();
-  talk.answer(mqtt::SubscriptionAck{PacketType::suback, wanted.packet_id, {}, {{}}});
   talk.here<mqtt::Connect>();
   CHECK(talk.here<mqtt::Subscribe>().entries[0].retain_handling == 2);
   CHECK(talk.silent());

@@ -42,15 +42,14 @@ TEST_CASE("a new bridge greets the other site, subscribes there, and then here")
   talk.answer(mqtt::Connack{});
   talk.compare();
   const auto wanted = talk.there<mqtt::Subscribe>();
-  REQUIRE(wanted.entries.size() == 2);
-  CHECK(wanted.entries[0] == mqtt::SubscribeEntry{"sensors/#", QoS::at_least_once, true, true, 2});
-  CHECK(wanted.entries[1] == mqtt::SubscribeEntry{"site7/cmd/#", QoS::exactly_once, true, true, 1});
+  REQUIRE(talk.early_entries.size() == 3);
+  CHECK(talk.early_entries[2].filter == "site7/cmd/#");
+  REQUIRE(wanted.entries.size() == 1);
+  CHECK(wanted.entries[0] == mqtt::SubscribeEntry{"site7/cmd/#", QoS::exactly_once, true, true, 0});
   talk.answer(message("site7/cmd/early"));
   CHECK_FALSE(talk.protocol.is_serving());
-  talk.answer(mqtt::SubscriptionAck{PacketType::suback,
-                                    wanted.packet_id,
-                                    {},
-                                    {ReasonCode::granted_qos1, ReasonCode::not_authorized}});
+  talk.answer(mqtt::SubscriptionAck{
+      PacketType::suback, wanted.packet_id, {}, {ReasonCode::not_authorized}});
   CHECK(talk.protocol.is_serving());
   CHECK(talk.protocol.take_warnings() ==
         std::vector<std::string>{"the other site denies a subscription to 'site7/cmd/#'; it is "
@@ -59,7 +58,7 @@ TEST_CASE("a new bridge greets the other site, subscribes there, and then here")
   CHECK(session.client_id == "$bridge/west");
   CHECK_FALSE(session.clean_start);
   const auto own = talk.here<mqtt::Subscribe>();
-  REQUIRE(own.entries.size() == 5);
+  REQUIRE(own.entries.size() == 6);
   CHECK(own.entries[0].filter == "sensors/#");
   CHECK(own.entries[1].filter == "up");
   CHECK(own.entries[2].filter == "$bridge/west/joined");
@@ -316,9 +315,9 @@ TEST_CASE("retained messages that both sides have replace each other on neither"
   CHECK(talk.question->filters == std::vector<std::string>{"t/#"});
   CHECK(talk.question->remote_topics == std::set<std::string>{"t/1", "t/2"});
   CHECK(talk.protocol.take_warnings()[0].starts_with("1 retained topics exist on both sides"));
-  const auto wanted = talk.there<mqtt::Subscribe>();
-  CHECK(wanted.entries[0] == mqtt::SubscribeEntry{"x/t/#", QoS::at_least_once, true, true, 2});
-  talk.answer(mqtt::SubscriptionAck{PacketType::suback, wanted.packet_id, {}, {ReasonCode{}}});
+  CHECK(talk.early_entries ==
+        std::vector<mqtt::SubscribeEntry>{{"x/t/#", QoS::at_most_once, true, true, 0},
+                                          {"x/t/#", QoS::at_least_once, true, true, 1}});
   talk.here<mqtt::Connect>();
   const auto first = talk.here<mqtt::Subscribe>();
   CHECK(first.entries[0].retain_handling == 2);

@@ -166,13 +166,32 @@ TEST_CASE("a handshake of QoS 2 from before max_qos was lowered is completed at 
   CHECK(talk.here<Ack>().type == PacketType::pubcomp);
 }
 
-TEST_CASE("with MQTT 3.1.1 a line that was compared is subscribed again") {
+TEST_CASE("with MQTT 3.1.1 a line keeps its subscription through a comparison") {
   Talk talk({{"a", both, 1, "", ""}}, {{"$bridge/west/joined", "$bridge/west/there/a"}, {}},
             mqtt::Version::v311);
   talk.there<mqtt::Connect>();
   talk.answer(mqtt::Connack{true, {}, {}});
   talk.compare();
-  CHECK(talk.there<mqtt::Subscribe>().entries.at(0).qos == QoS::at_least_once);
+  CHECK(talk.early_entries.at(0).qos == QoS::at_least_once);
+  CHECK(talk.there_is_silent());
+}
+
+TEST_CASE("a long comparison keeps to the Keep Alive, and those pings do not end it") {
+  Talk talk({{"#", both, 1, "", ""}});
+  talk.answer(mqtt::Connack{});
+  talk.there<mqtt::Connect>();
+  talk.there<mqtt::Subscribe>();
+  talk.there<mqtt::Ping>();
+  mqtt::Publish fetched = message("a", QoS::at_most_once, 0);
+  fetched.retain = true;
+  talk.now += 30s;
+  talk.answer(fetched);
+  talk.protocol.tick(talk.now);
+  talk.there<mqtt::Ping>();
+  for (const bool is_last : {false, false, true}) {
+    talk.answer(mqtt::Ping{PacketType::pingresp});
+    CHECK(talk.protocol.take_comparison_request().has_value() == is_last);
+  }
 }
 
 TEST_CASE("without No Local a line goes both ways, and our own messages are dropped") {

@@ -59,10 +59,15 @@ struct Talk {
 
   // The other site has no retained messages, or these.
   void compare(std::vector<mqtt::Publish> theirs = {}, const std::set<std::string>& both = {}) {
-    const auto look = there<mqtt::Subscribe>();
-    CHECK(look.entries[0].qos == mqtt::QoS::at_most_once);
+    while (std::holds_alternative<mqtt::Subscribe>(packets().remote.at(0))) {
+      const auto asked = there<mqtt::Subscribe>();
+      std::ranges::copy(asked.entries, std::back_inserter(early_entries));
+      answer(mqtt::SubscriptionAck{mqtt::PacketType::suback,
+                                   asked.packet_id,
+                                   {},
+                                   std::vector<mqtt::ReasonCode>(asked.entries.size())});
+    }
     there<mqtt::Ping>();
-    answer(mqtt::SubscriptionAck{mqtt::PacketType::suback, look.packet_id, {}, {}});
     const bool any = !theirs.empty();
     for (mqtt::Publish& one : theirs) answer(std::move(one));
     answer(mqtt::Ping{mqtt::PacketType::pingresp});
@@ -74,7 +79,6 @@ struct Talk {
     question = protocol.take_comparison_request();
     REQUIRE(question);
     protocol.on_comparison_result(both);
-    if (protocol.dialect().version != mqtt::Version::v5) there<mqtt::Unsubscribe>();
   }
   void begun() { packets().local.clear(); }
   std::set<std::uint16_t> releases() {
@@ -100,6 +104,7 @@ struct Talk {
 
   BridgeSettings settings;
   std::optional<BridgeComparison> question;
+  std::vector<mqtt::SubscribeEntry> early_entries;  // The subscriptions made for the comparison.
   Instant now{1'000};
   BridgeEchoes echoes;
   BridgeProtocol protocol;

@@ -219,6 +219,7 @@ class Script {
       return ends[1];
     };
     callbacks.find_session = [this](const auto&, const auto& respond) { respond(session_); };
+    callbacks.mark_joined = [this](const auto&) { session_.filters.insert("$bridge/west/joined"); };
     callbacks.compare = [](const auto&, const auto&, const auto& respond) { respond({"t/1"}); };
     callbacks.count_dropped = [](const auto&, const BridgeProtocol::Dropped& dropped) {
       ENSURE(dropped.count > 0 && !dropped.reason.empty(), "a drop has a reason");
