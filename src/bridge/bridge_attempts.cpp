@@ -19,6 +19,7 @@ BridgeConnectOptions BridgeAttempts::next_options(Instant now) {
   options.only_probes = !site_is_up_ && (closed_before_connack_ || always_probes_);
   options.was_probed = site_is_up_;
   options.after_loss = after_loss_;
+  options.retains_will = retains_will_;
   options.session_flag = session_flag_;
   options.echoes = &echoes_;
   std::erase_if(fatal_filters_, [now](const auto& one) { return one.second <= now; });
@@ -34,7 +35,13 @@ bool BridgeAttempts::record_end(const BridgeProtocol& protocol, Instant now) {
     ++tried_;
     return true;
   }
-  if (protocol.was_accepted()) after_loss_ = end.found_no_session;
+  if (protocol.was_accepted()) {
+    after_loss_ = end.found_no_session;
+    retains_will_ = protocol.limits().retains;
+  } else if (end.reason_code == mqtt::ReasonCode::retain_not_supported && retains_will_) {
+    retains_will_ = false;
+    return true;
+  }
   if (end.kind == Kind::probed) {
     if (closed_before_connack_) tried_ = 0;
     site_is_up_ = true;

@@ -109,7 +109,10 @@ inline constexpr Milliseconds kStallThreshold = 8s;  // A shorter silence is not
 // The remote broker's limits, as announced in its CONNACK, observed, or configured.
 struct SiteLimits {
   std::uint8_t qos_max = 2;
+  std::uint8_t subscription_qos_max = 2;  // Unlike `qos_max`, this limit is never a guess.
   bool retains = true;
+  bool wildcards = true;
+  bool shared_subscriptions = true;
   bool subscription_ids = false;      // Whether it supports Subscription Identifiers.
   std::uint16_t window = UINT16_MAX;  // The most unacknowledged messages that it may be sent.
   std::uint16_t keep_alive_s = 0;
@@ -142,6 +145,7 @@ struct BridgeConnectOptions {
   // The remaining members are set by BridgeAttempts.
   bool only_probes = false;  // Whether to disconnect right after CONNACK.
   bool was_probed = false;   // Whether the previous connection was such a probe.
+  bool retains_will = true;  // False once the remote broker has said that it retains nothing.
   SessionFlag session_flag = SessionFlag::reliable;
   BridgeEchoes* echoes = nullptr;               // Optional; must outlive the protocol.
   std::set<std::string, std::less<>> denied{};  // Filters not to subscribe to for now.
@@ -166,7 +170,7 @@ class BridgeProtocol {
     // The packet id if exactly one PUBLISH was in flight.
     std::uint16_t sole_unacknowledged_id = 0;
     bool closed_by_remote = false;   // Whether the remote broker ended the connection.
-    mqtt::ReasonCode reason_code{};  // The code in the remote DISCONNECT, or success.
+    mqtt::ReasonCode reason_code{};  // The code in the remote DISCONNECT or CONNACK, or success.
     bool taken_over = false;         // Whether another client uses the same client id.
     std::string server_reference;    // The server to use instead; may be empty.
     // Whether the session was lost, so that the next CONNACK may report the empty one left behind.
@@ -227,6 +231,8 @@ class BridgeProtocol {
   [[nodiscard]] bool has_lost_session() const { return has_lost_session_; }
   // Returns the filters to which the remote broker currently denies a subscription.
   [[nodiscard]] const std::set<std::string, std::less<>>& denied_filters() const { return denied_; }
+  // Returns which of the remote broker's limits rules out the filter, or an empty text.
+  [[nodiscard]] std::string_view filter_error(std::string_view filter) const;
   [[nodiscard]] const BridgeCounts& counts() const { return counts_; }
 
  private:
@@ -291,8 +297,10 @@ class BridgeProtocol {
   // Queues as many SUBSCRIBE packets for the remote broker as the entries need. `identifier` is
   // their Subscription Identifier, or 0 for none.
   void send_subscribe(std::vector<mqtt::SubscribeEntry> wanted, std::uint32_t identifier);
+  [[nodiscard]] bool fits(const mqtt::Packet& packet) const;
+  void deny(const std::string& filter, std::string_view explanation);
   [[nodiscard]] bool has_remote_subscription(std::string_view filter) const;
-  void unsubscribe_remote(const std::vector<std::string>& filters);
+  void unsubscribe_remote(std::vector<std::string> filters);
   void follow_demand();
   [[nodiscard]] std::vector<mqtt::SubscribeEntry> remote_subscriptions();
   void record_denial(const std::vector<mqtt::SubscribeEntry>& pending,

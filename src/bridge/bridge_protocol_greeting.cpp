@@ -66,8 +66,8 @@ void BridgeProtocol::send_connect() {
       !is_persistent() || (!joined_ && !settings_.resume && (is_v5() || is_probe()));
   connect.keep_alive_s = settings_.keep_alive_s;
   connect.client_id = settings_.client_id;
-  if (!is_probe() && settings_.has_remote_state())
-    connect.will = state_will(settings_.state_topic, settings_.retain);
+  if (!is_probe())
+    connect.will = state_will(settings_.state_topic, settings_.retain && options_.retains_will);
   if (!settings_.user.empty()) connect.user_name = settings_.user;
   connect.password = options_.password;
   connect.properties.add(PropertyId::session_expiry_interval,
@@ -84,6 +84,7 @@ void BridgeProtocol::on_connack(const mqtt::Connack& packet) {
                              kind == End::Kind::refused
                                  ? "; check user, password_file and client_id of the bridge"
                                  : ""));
+    end_->reason_code = packet.reason;
     return record_server_reference(packet.properties);
   }
   phase_ = Phase::joining;
@@ -103,12 +104,16 @@ void BridgeProtocol::read_limits(const mqtt::Properties& properties) {
   const auto number = [&properties](PropertyId id, std::uint32_t absent) {
     return properties.number(id).value_or(absent);
   };
-  // A clean session could end in the middle of a QoS 2 handshake and lose the message.
-  const bool lacks_qos2 =
-      settings_.clean_session || (options_.suspects != nullptr && options_.suspects->lacks_qos2());
-  limits_.qos_max =
-      std::min(settings_.max_qos,
-               static_cast<std::uint8_t>(number(PropertyId::maximum_qos, lacks_qos2 ? 1 : 2)));
+  limits_.session_expiry_s = number(PropertyId::session_expiry_interval, UINT32_MAX);
+  limits_.subscription_qos_max =
+      std::min(settings_.max_qos, static_cast<std::uint8_t>(number(PropertyId::maximum_qos, 2)));
+  // A session that ends with the connection could lose a message in its QoS 2 handshake.
+  const bool lacks_qos2 = settings_.clean_session ||
+                          (is_persistent() && limits_.session_expiry_s == 0) ||
+                          (options_.suspects != nullptr && options_.suspects->lacks_qos2());
+  limits_.qos_max = std::min<std::uint8_t>(limits_.subscription_qos_max, lacks_qos2 ? 1 : 2);
+  limits_.wildcards = number(PropertyId::wildcard_subscription_available, 1) == 1;
+  limits_.shared_subscriptions = number(PropertyId::shared_subscription_available, 1) == 1;
   limits_.retains = settings_.retain && number(PropertyId::retain_available, 1) == 1;
   limits_.subscription_ids =
       is_v5() && number(PropertyId::subscription_identifier_available, 1) == 1;
@@ -123,7 +128,6 @@ void BridgeProtocol::read_limits(const mqtt::Properties& properties) {
       static_cast<std::uint16_t>(number(PropertyId::server_keep_alive, limits_.keep_alive_s));
   limits_.packet_size_max =
       std::min(settings_.max_packet_size, number(PropertyId::maximum_packet_size, UINT32_MAX));
-  limits_.session_expiry_s = number(PropertyId::session_expiry_interval, UINT32_MAX);
   if (is_v5() || options_.echoes == nullptr) return;
   options_.echoes->connect(!options_.dialect.announces_bridge);
   limits_.lacks_bridge_flag = options_.echoes->is_active();
@@ -184,7 +188,10 @@ void BridgeProtocol::announce_state() {
     return packet;
   };
   packets_.local.emplace_back(state(true));
-  if (settings_.has_remote_state()) packets_.remote.emplace_back(state(limits_.retains));
+  // A retained "1" would outlast a will that is not retained.
+  mqtt::Packet remote = state(limits_.retains && options_.retains_will);
+  if (!fits(remote)) return drop(settings_.state_topic, "it is larger than the other site accepts");
+  packets_.remote.push_back(std::move(remote));
 }
 
 }  // namespace tandemq

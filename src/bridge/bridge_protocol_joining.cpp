@@ -213,8 +213,7 @@ std::vector<mqtt::SubscribeEntry> BridgeProtocol::remote_subscriptions() {
     // Do not request retained messages for a `both` line, or the brokers would swap their values.
     const bool from_here = row.direction == BridgeDirection::both || !options_.wants_retained;
     const std::uint8_t retain_handling = from_here ? 2 : 1;
-    const auto qos = static_cast<QoS>(std::min(row.qos, settings_.max_qos));
-    all.push_back({filter, qos, true, true, retain_handling});
+    all.push_back({filter, static_cast<QoS>(row.qos), true, true, retain_handling});
   }
   return all;
 }
@@ -270,7 +269,10 @@ void BridgeProtocol::follow_demand() {
     if (added.size() < kDemandedAtOnce && demand_.subscribed.insert(filter).second &&
         !(options_.denied.contains(filter) && now_ - begun_at_ < kDeniedRetryInterval))
       added.push_back({filter, static_cast<QoS>(qos), true, true, 2});
-  if (!added.empty()) return subscribe_remote(std::move(added), true);
+  if (!added.empty()) {
+    subscribe_remote(std::move(added), true);
+    return follow_demand();  // No SUBACK comes if the remote limits rule out all of the filters.
+  }
   demand_.changed = false;
 
   const auto is_old = [&,
@@ -304,10 +306,16 @@ void BridgeProtocol::record_denial(const std::vector<mqtt::SubscribeEntry>& pend
   if (first < std::min(pending.size(), packet.reasons.size())) last_denied_ = pending[first].filter;
 }
 
+void BridgeProtocol::deny(const std::string& filter, std::string_view explanation) {
+  if (denied_.empty()) denied_at_ = now_;
+  if (denied_.insert(filter).second && denied_.size() <= kDeniedLogged)
+    warnings_.push_back(
+        fmt::format("the other site denies a subscription to '{}'; {}", filter, explanation));
+}
+
 void BridgeProtocol::on_suback(const mqtt::SubscriptionAck& packet) {
   const auto pending = pending_subscribes_.find(packet.packet_id);
   if (pending == pending_subscribes_.end()) return;  // An UNSUBACK.
-  if (denied_.empty()) denied_at_ = now_;
   record_denial(pending->second, packet);
   std::span<const mqtt::ReasonCode> reasons = packet.reasons;
   // Skip the response to the first entry of fetch_with_qos0().
@@ -323,10 +331,8 @@ void BridgeProtocol::on_suback(const mqtt::SubscriptionAck& packet) {
       remote_filters_.insert(filter);
       denied_.erase(filter);
       marks.entries.push_back({remote_mark(settings_, filter), QoS::at_most_once, true, true, 2});
-    } else if (denied_.insert(filter).second && denied_.size() <= kDeniedLogged) {
-      warnings_.push_back(fmt::format(
-          "the other site denies a subscription to '{}'; it is tried again every 5 minutes",
-          filter));
+    } else {
+      deny(filter, "it is tried again every 5 minutes");
     }
   }
   pending_subscribes_.erase(pending);

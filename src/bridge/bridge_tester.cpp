@@ -305,9 +305,11 @@ void BridgeTester::report_login(const BridgeProtocol& protocol, Microseconds rou
     const std::string filter = row.share + row.remote_prefix + row.filter;
     if (comes_in(row) && protocol.remote_filters().contains(filter))
       add("subscribe", true, fmt::format("'{}' is granted", filter));
+    const std::string_view limit = protocol.filter_error(filter);
     if (comes_in(row) && protocol.denied_filters().contains(filter))
       add("subscribe", false,
-          fmt::format("'{}' is denied: the login there may not read it", filter));
+          fmt::format("'{}' is denied: {}", filter,
+                      limit.empty() ? "the login there may not read it" : limit));
   }
   if (end) {
     add("subscribe", false, end->error);
