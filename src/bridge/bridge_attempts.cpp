@@ -3,6 +3,11 @@
 #include <algorithm>
 
 namespace tandemq {
+namespace {
+
+constexpr std::size_t kLineRateMin = 128;  // Bytes per second.
+
+}  // namespace
 
 BridgeAttempts::BridgeAttempts(const BridgeSettings& settings, bool always_probes)
     : always_probes_(always_probes) {
@@ -19,6 +24,7 @@ BridgeConnectOptions BridgeAttempts::next_options(Instant now) {
   options.only_probes = !site_is_up_ && (closed_before_connack_ || always_probes_);
   options.was_probed = site_is_up_;
   options.after_loss = after_loss_;
+  options.line_rate = line_rate_;
   options.retains_will = retains_will_;
   options.session_flag = session_flag_;
   options.echoes = &echoes_;
@@ -53,6 +59,11 @@ bool BridgeAttempts::record_end(const BridgeProtocol& protocol, Instant now) {
     // A check counts only if its subscriptions were made.
     if (protocol.session_flag() != SessionFlag::checking || end.kind == Kind::checked)
       session_flag_ = protocol.session_flag();
+  }
+  if (end.went_silent && end.unacknowledged > 0) {
+    line_rate_ = std::max(line_rate_ / 4, kLineRateMin);
+  } else if (end.made_progress) {
+    line_rate_ = kAssumedLineRate;
   }
   tried_ = 0;
   closed_before_connack_ = site_is_up_ = false;

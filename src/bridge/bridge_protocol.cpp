@@ -129,6 +129,7 @@ void BridgeProtocol::finish(End::Kind kind, std::string error) {
   end.made_progress = acks_.count >= limits_.window || counts_.received > 0;
   end.stuck = acks_.missing > 0 && acks_.count < limits_.window &&
               acks_.remote_full_error.empty() && local_full_error_.empty();
+  end.went_silent = now_ - received_at_ >= keep_alive();
   end_ = std::move(end);
   // Without DISCONNECT the other site publishes the will, which is the state "0".
   const bool leaves_will = phase_ == Phase::serving && settings_.has_remote_state();
@@ -179,7 +180,7 @@ void BridgeProtocol::on_remote_packet(mqtt::Packet&& packet, Instant now) {
       return acknowledge_remote(*message);
   }
   if (std::holds_alternative<mqtt::Ping>(packet) && !acks_.pings.empty()) {
-    acks_.last_answered_ping = acks_.pings.front();
+    acks_.last_answered_ping = acks_.pings.front().at;
     acks_.pings.pop_front();
   }
   if (phase_ == Phase::serving) return on_packet_while_serving(std::move(packet));
@@ -280,6 +281,7 @@ void BridgeProtocol::on_remote_ack(Ack&& packet) {
   // Ignore an acknowledgement for a message that is not in flight. The local broker would accept it
   // for one that has not left yet, and send the next.
   if (!acks_.open[packet.packet_id]) return;
+  acks_.at = now_;
   if (options_.suspects != nullptr) options_.suspects->record_response(packet.packet_id);
   if (options_.suspects != nullptr && packet.type == PacketType::pubrec)
     options_.suspects->record_qos2_accepted();
@@ -332,7 +334,6 @@ void BridgeProtocol::expect_ack(std::uint16_t packet_id) {
 }
 
 void BridgeProtocol::record_ack(std::uint16_t packet_id) {
-  acks_.at = now_;
   ++acks_.count;
   if (acks_.open[packet_id]) --acks_.missing;
   acks_.open.reset(packet_id);
@@ -431,6 +432,9 @@ void BridgeProtocol::send_waiting() {
 void BridgeProtocol::transmit(mqtt::Publish&& packet) {
   ++counts_.sent;
   message_at_ = now_;
+  acks_.run += size_on_wire(packet, options_.dialect.version);
+  acks_.longest_run = std::max(acks_.longest_run, acks_.run);
+  if (packet.qos != QoS::at_most_once) acks_.run = 0;
   if (packet.qos == QoS::at_most_once) checks_silence_ = true;
   if (options_.suspects != nullptr) options_.suspects->record_sent(packet);
   if (!is_v5() && options_.echoes != nullptr && incoming_.translate(packet.topic))
@@ -456,7 +460,10 @@ void BridgeProtocol::on_local_ack(Ack&& packet) {
     return;
   }
   if (refused) ++counts_.dropped;
-  if (packet.type == PacketType::pubrel) expect_ack(packet.packet_id);
+  if (packet.type == PacketType::pubrel) {
+    expect_ack(packet.packet_id);
+    acks_.at = now_;  // Earlier PINGREQs are answered ahead of the PUBCOMP.
+  }
   packets_.remote.emplace_back(Ack{packet.type, packet.packet_id, {}, {}});
 }
 

@@ -105,6 +105,8 @@ inline constexpr Milliseconds kDeniedRetryInterval = 5min;
 // An unexpected silence of this length triggers a PINGREQ.
 inline constexpr Milliseconds kSilenceBeforePing = 2s;
 inline constexpr Milliseconds kStallThreshold = 8s;  // A shorter silence is not reported.
+// The bytes per second at which data is first assumed to travel on from a proxy that buffers it.
+inline constexpr std::size_t kAssumedLineRate = 8'192;
 
 // The remote broker's limits, as announced in its CONNACK, observed, or configured.
 struct SiteLimits {
@@ -143,6 +145,7 @@ struct BridgeConnectOptions {
   bool after_loss = false;
   BridgeBounds bounds{};
   // The remaining members are set by BridgeAttempts.
+  std::size_t line_rate = kAssumedLineRate;
   bool only_probes = false;  // Whether to disconnect right after CONNACK.
   bool was_probed = false;   // Whether the previous connection was such a probe.
   bool retains_will = true;  // False once the remote broker has said that it retains nothing.
@@ -172,6 +175,7 @@ class BridgeProtocol {
     bool closed_by_remote = false;   // Whether the remote broker ended the connection.
     mqtt::ReasonCode reason_code{};  // The code in the remote DISCONNECT or CONNACK, or success.
     bool taken_over = false;         // Whether another client uses the same client id.
+    bool went_silent = false;        // Whether nothing had arrived for a whole Keep Alive interval.
     std::string server_reference;    // The server to use instead; may be empty.
     // Whether the session was lost, so that the next CONNACK may report the empty one left behind.
     bool found_no_session = false;
@@ -255,6 +259,10 @@ class BridgeProtocol {
     std::size_t bytes = 0;
     bool connected_locally = false;  // Whether packets can already be forwarded.
   };
+  struct SentPing {
+    Instant at;
+    std::size_t longest_run = 0;  // The longest run between the previous PINGREQ and this one.
+  };
   struct Acks {             // The remote broker's acknowledgements of QoS 1 and 2 messages.
     std::size_t count = 0;  // The number received on this connection.
     std::size_t missing = 0;
@@ -264,7 +272,9 @@ class BridgeProtocol {
     std::bitset<65'536> open;     // The ids that are still unacknowledged.
     std::bitset<65'536> qos2;     // The ids of messages that have QoS 2 locally.
     std::bitset<65'536> lowered;  // The ids of those that were sent with a lower QoS.
-    std::deque<Instant> pings;    // The send times of unanswered PINGREQs.
+    std::size_t run = 0;          // The bytes sent since the last packet that demands a response.
+    std::size_t longest_run = 0;  // The maximum of `run` since the last PINGREQ.
+    std::deque<SentPing> pings;   // The unanswered PINGREQs.
     Instant last_answered_ping;   // The send time of the last answered PINGREQ.
     std::deque<mqtt::Publish> waiting;  // Messages that wait for room in the window.
     std::string remote_full_error;      // Why the remote broker accepts no more; or empty.
@@ -338,6 +348,8 @@ class BridgeProtocol {
   [[nodiscard]] bool is_persistent() const {
     return !settings_.clean_session && settings_.session_expiry_s > 0;
   }
+  [[nodiscard]] Milliseconds keep_alive() const;
+  [[nodiscard]] Milliseconds transit_time() const;
   void check_deadlines();
   void retry_denied();
   void fetch_retained();

@@ -40,6 +40,18 @@ void BridgeProtocol::tick(Instant now) {
   watch_echoes();
 }
 
+Milliseconds BridgeProtocol::keep_alive() const {
+  return Seconds(limits_.keep_alive_s > 0 ? limits_.keep_alive_s : settings_.keep_alive_s);
+}
+
+// Returns how long the data ahead of the next response may need to reach the remote broker. A proxy
+// that buffers takes the data at once, so TCP shows no progress while it is under way.
+Milliseconds BridgeProtocol::transit_time() const {
+  const std::size_t bytes =
+      acks_.pings.empty() ? acks_.longest_run : acks_.pings.front().longest_run;
+  return Seconds(static_cast<std::int64_t>(bytes / options_.line_rate));
+}
+
 void BridgeProtocol::check_deadlines() {
   const Milliseconds silence = now_ - received_at_;
   if (phase_ != Phase::serving) {
@@ -49,16 +61,14 @@ void BridgeProtocol::check_deadlines() {
     const bool is_endless =
         phase_ != Phase::joining &&
         now_ - begun_at_ > (phase_ == Phase::connecting ? kResponseTimeout : kComparingMax);
-    if (silence > kConnectSilenceMax || is_ignored || is_endless)
+    if (silence > kConnectSilenceMax + transit_time() || is_ignored || is_endless)
       finish(End::Kind::lost, "the other site does not respond to CONNECT and SUBSCRIBE in time");
     return;
   }
-  const Milliseconds keep_alive = Seconds(limits_.keep_alive_s);
-  if (keep_alive > 0ms && silence > keep_alive * 3 / 2)
+  if (silence > keep_alive() * 3 / 2 + transit_time())
     return finish(End::Kind::lost, fmt::format("it has sent nothing for {} s", silence / 1s));
   // The acknowledgement may still be on its way, unless the response to a later PINGREQ has come.
-  if (!is_idle() && now_ - acks_.at > kResponseTimeout &&
-      (acks_.last_answered_ping > acks_.at || silence > kResponseTimeout))
+  if (!is_idle() && now_ - acks_.at > kResponseTimeout && acks_.last_answered_ping > acks_.at)
     return finish(End::Kind::lost, "it does not acknowledge messages");
   // Outgoing messages may free local space. The remote broker resends only on a new connection.
   const bool goes_out = acks_.missing > 0 || now_ - acks_.at < kSilenceBeforePing;
@@ -69,7 +79,7 @@ void BridgeProtocol::check_deadlines() {
 std::string_view BridgeProtocol::stall(Instant now) const {
   const auto is_old = [now](Instant since) { return now - since >= kStallThreshold; };
   const bool lacks_ack = !is_idle() && is_old(acks_.at);
-  const bool lacks_pong = !acks_.pings.empty() && now - acks_.pings.front() >= kPongOverdue;
+  const bool lacks_pong = !acks_.pings.empty() && now - acks_.pings.front().at >= kPongOverdue;
   if (is_old(received_at_) && (phase_ != Phase::serving || lacks_ack || lacks_pong))
     return "the other site has stopped responding";
   // On a slow line the acknowledgement may be on its way, but not behind a later PINGRESP.
@@ -113,8 +123,7 @@ void BridgeProtocol::ping() {
   // another remote node has taken over the address, the ping also ends the connection at once.
   const bool is_silent =
       (acks_.missing > 0 || checks_silence_) && now_ - received_at_ >= kSilenceBeforePing;
-  const Milliseconds usual =
-      (limits_.keep_alive_s > 0 ? limits_.keep_alive_s : settings_.keep_alive_s) * 500ms;
+  const Milliseconds usual = keep_alive() / 2;
   if (now_ - pinged_at_ < (is_silent ? std::min(usual, kSilenceBeforePing) : usual)) return;
   if (is_silent) checks_silence_ = false;
   send_ping();
@@ -122,7 +131,9 @@ void BridgeProtocol::ping() {
 
 void BridgeProtocol::send_ping() {
   pinged_at_ = now_;
-  if (acks_.pings.size() < kPingsTrackedMax) acks_.pings.push_back(now_);
+  acks_.run = 0;
+  if (acks_.pings.size() < kPingsTrackedMax)
+    acks_.pings.push_back({now_, std::exchange(acks_.longest_run, 0)});
   if (options_.suspects != nullptr) options_.suspects->record_ping();
   packets_.remote.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
   if (early_.connected_locally) packets_.local.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
