@@ -131,6 +131,7 @@ void BridgeProtocol::finish(End::Kind kind, std::string error) {
               acks_.remote_full_error.empty() && local_full_error_.empty();
   end.went_silent = now_ - received_at_ >= keep_alive();
   end_ = std::move(end);
+  if (probing_.left > 0) record_failed_probe();
   // Without DISCONNECT the other site publishes the will, which is the state "0".
   const bool leaves_will = phase_ == Phase::serving && settings_.has_remote_state();
   if (phase_ != Phase::connecting && !leaves_will) packets_.remote.emplace_back(mqtt::Disconnect{});
@@ -204,23 +205,6 @@ bool BridgeProtocol::is_own(const mqtt::Publish& packet) {
   return options_.echoes != nullptr && options_.echoes->is_echo(packet);
 }
 
-void BridgeProtocol::on_remote_disconnect(const mqtt::Disconnect& packet) {
-  const bool taken_over = packet.reason == ReasonCode::session_taken_over;
-  finish(
-      End::Kind::lost,
-      fmt::format(
-          "it ends the connection: {}{}", name(packet.reason),
-          taken_over ? fmt::format("; another client has the client id '{}': does the other node "
-                                   "of the pair act as primary, too? If not, set another client_id",
-                                   settings_.client_id)
-                     : ""));
-  end_->taken_over = taken_over;
-  end_->closed_by_remote = true;
-  end_->reason_code = packet.reason;
-  end_->denied = last_denied_;
-  record_server_reference(packet.properties);
-}
-
 void BridgeProtocol::record_server_reference(const mqtt::Properties& properties) {
   const std::string* const server = properties.text(PropertyId::server_reference);
   if (server == nullptr) return;
@@ -287,6 +271,7 @@ void BridgeProtocol::on_remote_ack(Ack&& packet) {
     options_.suspects->record_qos2_accepted();
   const bool refused = packet.type != PacketType::pubcomp && is_error(packet.reason);
   if (refused && is_temporary(packet.reason)) return on_remote_full(packet.reason);
+  if (packet.packet_id == probing_.packet_id) return on_probe_ack();
   if (refused) {
     warn(fmt::format(
         "the other site has refused a message: {}. It is kept: tandemqctl queue peek {}",
@@ -308,23 +293,6 @@ void BridgeProtocol::on_remote_ack(Ack&& packet) {
     response.properties.add(PropertyId::reason_string,
                             "the other site refuses it: " + std::string(name(packet.reason)));
   packets_.local.emplace_back(std::move(response));
-}
-
-// A Mosquitto that was killed restores old QoS 2 messages from disk, which wait for a PUBREL that
-// it has already received. They use up its quota until it accepts no message at all, so send those
-// PUBRELs again. The connection ends after the PINGRESP, because the refused message may be resent
-// only on a new connection.
-void BridgeProtocol::on_remote_full(ReasonCode reason) {
-  if (!acks_.remote_full_error.empty()) return;
-  const std::string error = "it cannot take messages now: " + std::string(name(reason));
-  const bool may_be_old = joined_ && reason == ReasonCode::quota_exceeded && limits_.qos_max == 2 &&
-                          acks_.count < limits_.window;
-  if (!may_be_old) return finish(End::Kind::lost, error);
-  acks_.remote_full_error = error;
-  for (std::size_t id = 1; id < acks_.ids.size(); ++id)
-    if (!acks_.ids[id])
-      packets_.remote.emplace_back(Ack{PacketType::pubrel, static_cast<std::uint16_t>(id), {}, {}});
-  packets_.remote.emplace_back(mqtt::Ping{PacketType::pingreq});
 }
 
 void BridgeProtocol::expect_ack(std::uint16_t packet_id) {
@@ -382,6 +350,7 @@ void BridgeProtocol::reject_local(const mqtt::Publish& packet, std::string_view 
 void BridgeProtocol::on_local_publish(mqtt::Publish&& packet) {
   if (congested_ && packet.qos == QoS::at_most_once)
     return drop(packet.topic, "it has QoS 0, and the other site reads too slowly");
+  if (awaits_probes(packet)) return probing_.held.push_back(std::move(packet));
   auto topic = outgoing_.translate(packet.topic);
   const std::string before = std::exchange(packet.topic, topic ? std::move(topic->topic) : "");
   if (settings_.map_response_topic) incoming_.map_response_topic(packet.properties);
@@ -430,7 +399,7 @@ void BridgeProtocol::send_waiting() {
 }
 
 void BridgeProtocol::transmit(mqtt::Publish&& packet) {
-  ++counts_.sent;
+  if (probing_.left == 0 || packet.packet_id != probing_.packet_id) ++counts_.sent;
   message_at_ = now_;
   acks_.run += size_on_wire(packet, options_.dialect.version);
   acks_.longest_run = std::max(acks_.longest_run, acks_.run);

@@ -176,7 +176,10 @@ class BridgeProtocol {
     mqtt::ReasonCode reason_code{};  // The code in the remote DISCONNECT or CONNACK, or success.
     bool taken_over = false;         // Whether another client uses the same client id.
     bool went_silent = false;        // Whether nothing had arrived for a whole Keep Alive interval.
-    std::string server_reference;    // The server to use instead; may be empty.
+    bool over_quota = false;       // Whether the remote broker said that it is full or overloaded.
+    bool probe_failed = false;     // Whether a probe message was unanswered; see BridgeSuspects.
+    std::size_t probe_topics = 0;  // The number of topics that a probe message can have.
+    std::string server_reference;  // The server to use instead; may be empty.
     // Whether the session was lost, so that the next CONNACK may report the empty one left behind.
     bool found_no_session = false;
     std::string denied;  // The filter that was denied just before the close; may be empty.
@@ -279,6 +282,12 @@ class BridgeProtocol {
     std::deque<mqtt::Publish> waiting;  // Messages that wait for room in the window.
     std::string remote_full_error;      // Why the remote broker accepts no more; or empty.
   };
+  struct Probing {                    // The probe messages that precede a suspected message.
+    int left = 0;                     // The number that must still be acknowledged.
+    std::uint16_t packet_id = 0;      // The id of the current one, or 0.
+    std::vector<std::string> topics;  // The possible topics; empty until the probing begins.
+    std::vector<mqtt::Publish> held;  // The suspect and the messages behind it.
+  };
   struct Demanded {
     DemandedFilters wanted;
     std::set<std::string> subscribed;  // The filters requested on this connection, granted or not.
@@ -327,6 +336,11 @@ class BridgeProtocol {
   void drop(std::string_view topic, std::string_view reason);
   void acknowledge_remote(const mqtt::Publish& packet);
   void on_local_publish(mqtt::Publish&& packet);
+  // Returns whether the message must wait for probe messages, and sends the first if it is due.
+  bool awaits_probes(const mqtt::Publish& packet);
+  void send_probe();
+  void on_probe_ack();
+  void record_failed_probe();
   void send_waiting();
   void transmit(mqtt::Publish&& packet);
   [[nodiscard]] bool is_own(const mqtt::Publish& packet);
@@ -369,6 +383,7 @@ class BridgeProtocol {
   SessionFlag session_flag_;
   Comparing compare_;
   Demanded demand_;
+  Probing probing_;
   BridgeCopies copies_;
   bool congested_ = false;
   // Whether the next silence triggers a PINGREQ. It is set after sending QoS 0, and by messages

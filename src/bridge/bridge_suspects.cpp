@@ -9,6 +9,9 @@ namespace tandemq {
 namespace {
 
 constexpr int kStrikesMax = 3;
+// The probe messages that precede a suspect, by its strikes. The suspect also goes first, because a
+// probe may use up a small quota. Several probes in a row show that there is no such quota.
+constexpr std::array<int, kStrikesMax + 1> kProbesByStrikes = {0, 1, 0, 3};
 constexpr Milliseconds kBanTime = 60s;
 constexpr std::size_t kBannedTopicsMax = 100;
 // A message within these measures is ordinary, and never a reason to hold back others.
@@ -30,10 +33,34 @@ BridgeSuspects::Shape BridgeSuspects::shape_of(const mqtt::Publish& packet) {
           packet.payload.size()};
 }
 
+bool BridgeSuspects::may_need_qos1(const mqtt::Publish& packet, bool may_lack_qos2) const {
+  return may_lack_qos2 && !has_accepted_qos2_ && packet.qos == mqtt::QoS::exactly_once;
+}
+
+int BridgeSuspects::probes_before(const mqtt::Publish& packet, bool may_lack_qos2) const {
+  if (!packet.dup || packet.packet_id != suspect_id_) return 0;
+  if (message_blamed_ || may_need_qos1(packet, may_lack_qos2)) return 0;
+  return kProbesByStrikes[static_cast<std::size_t>(strikes_)];
+}
+
+bool BridgeSuspects::record_failed_probe(std::size_t topics) {
+  if (++probe_topic_ < topics) {
+    strikes_ = 1;
+    window_ = 1;
+    return true;
+  }
+  // The broker takes nothing, so neither the message, its QoS nor the window was the cause.
+  probe_topic_ = 0;
+  strikes_ = 0;
+  lowered_id_ = 0;
+  window_ = window_max_;
+  return false;
+}
+
 std::string_view BridgeSuspects::check(const mqtt::Publish& packet, Instant now,
                                        bool may_lack_qos2) {
   if (strikes_ == kStrikesMax && packet.dup && packet.packet_id == suspect_id_) {
-    if (may_lack_qos2 && !has_accepted_qos2_ && packet.qos == mqtt::QoS::exactly_once) {
+    if (may_need_qos1(packet, may_lack_qos2)) {
       lowered_id_ = packet.packet_id;
       strikes_ = 0;
       return {};
@@ -75,18 +102,18 @@ void BridgeSuspects::record_sent(const mqtt::Publish& packet) {
   const Shape shape = shape_of(packet);
   raise_to(sent_, shape);
   if (packet.qos == mqtt::QoS::at_most_once) return raise_to(sent_qos0_, shape);
-  if (!probe_) probe_ = Probe{packet.packet_id, sent_};
+  if (!fence_) fence_ = Fence{packet.packet_id, sent_};
 }
 
 void BridgeSuspects::record_ping() {
-  if (!probe_) probe_ = Probe{0, sent_};
+  if (!fence_) fence_ = Fence{0, sent_};
 }
 
 void BridgeSuspects::record_response(std::uint16_t packet_id) {
   if (packet_id == suspect_id_) strikes_ = 0;
-  if (!probe_ || probe_->packet_id != packet_id) return;
-  raise_to(accepted_, probe_->sent);
-  probe_.reset();
+  if (!fence_ || fence_->packet_id != packet_id) return;
+  raise_to(accepted_, fence_->sent);
+  fence_.reset();
 }
 
 bool BridgeSuspects::record_end(const BridgeProtocol::End& end, bool was_stable, Instant now) {
@@ -102,8 +129,11 @@ bool BridgeSuspects::record_end(const BridgeProtocol::End& end, bool was_stable,
       end.closed_by_remote && (blamed || unexplained) && end.server_reference.empty();
   const Shape qos0 = std::exchange(sent_qos0_, {});
   sent_ = {};
-  probe_.reset();
+  fence_.reset();
   if (was_stable) window_ = window_max_;
+  // Missing rights may be those of the login, and may return.
+  message_blamed_ = blamed && end.reason_code != not_authorized && !end.probe_failed;
+  if (end.probe_failed) return record_failed_probe(end.probe_topics);
 
   // QoS 0 is not repeated, so there is no second chance to test it.
   const bool banned_qos0 = suspicious && ban(qos0_bans_, qos0, now);
@@ -112,6 +142,8 @@ bool BridgeSuspects::record_end(const BridgeProtocol::End& end, bool was_stable,
   } else if (window_ > 1) {
     strikes_ = 0;
     window_ = blamed ? std::uint16_t{1} : static_cast<std::uint16_t>(window_ / 2);
+  } else if (end.over_quota || end.went_silent) {
+    strikes_ = 0;
   } else {
     const bool same = end.sole_unacknowledged_id != 0 && end.sole_unacknowledged_id == suspect_id_;
     strikes_ = same ? std::min(strikes_ + 1, kStrikesMax) : 1;
