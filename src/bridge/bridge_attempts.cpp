@@ -25,6 +25,7 @@ BridgeConnectOptions BridgeAttempts::next_options(Instant now) {
   options.was_probed = site_is_up_;
   options.after_loss = after_loss_;
   options.line_rate = line_rate_;
+  options.missed_connack = missed_connack_;
   options.retains_will = retains_will_;
   options.session_flag = session_flag_;
   options.echoes = &echoes_;
@@ -36,6 +37,8 @@ BridgeConnectOptions BridgeAttempts::next_options(Instant now) {
 bool BridgeAttempts::record_end(const BridgeProtocol& protocol, Instant now) {
   using Kind = BridgeProtocol::End::Kind;
   const BridgeProtocol::End& end = *protocol.end();
+  if (protocol.has_subscribed()) missed_connack_ = false;
+  missed_connack_ |= !protocol.was_accepted() && end.reason_code == mqtt::ReasonCode::success;
   if (end.kind == Kind::other_version && tried_ + 1 < dialects_.size()) {
     closed_before_connack_ |= end.closed_by_remote;
     ++tried_;

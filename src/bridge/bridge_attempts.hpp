@@ -38,6 +38,7 @@ class BridgeAttempts {
   bool closed_before_connack_ = false;  // Whether that has happened in this round.
   bool site_is_up_ = false;
   std::size_t line_rate_ = kAssumedLineRate;  // Lowered by each timeout with messages in flight.
+  bool missed_connack_ = false;
   bool retains_will_ = true;
   bool after_loss_ = false;
   SessionFlag session_flag_ = SessionFlag::unknown;

@@ -148,6 +148,8 @@ struct BridgeConnectOptions {
   std::size_t line_rate = kAssumedLineRate;
   bool only_probes = false;  // Whether to disconnect right after CONNACK.
   bool was_probed = false;   // Whether the previous connection was such a probe.
+  // Whether a CONNACK has gone missing, which alone would have shown that the session is new.
+  bool missed_connack = false;
   bool retains_will = true;  // False once the remote broker has said that it retains nothing.
   SessionFlag session_flag = SessionFlag::reliable;
   BridgeEchoes* echoes = nullptr;               // Optional; must outlive the protocol.
@@ -228,6 +230,7 @@ class BridgeProtocol {
   // text if it has not. The connection is kept, because a mobile link often recovers.
   [[nodiscard]] std::string_view stall(Instant now) const;
   [[nodiscard]] bool was_accepted() const { return phase_ != Phase::connecting; }
+  [[nodiscard]] bool has_subscribed() const { return phase_ == Phase::serving; }
   [[nodiscard]] const BridgeDialect& dialect() const { return options_.dialect; }
   [[nodiscard]] const SiteLimits& limits() const { return limits_; }
   [[nodiscard]] SessionFlag session_flag() const { return session_flag_; }

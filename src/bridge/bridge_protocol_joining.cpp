@@ -73,11 +73,14 @@ void BridgeProtocol::compare() {
         row.direction == BridgeDirection::both && all.contains(filter) && !denied_.contains(filter);
     const bool was_sent =
         session_.filters.contains(local_mark(settings_, row.local_prefix + row.filter));
+    // MQTT 3 cannot subscribe without getting retained messages, which must not replace ours.
+    if (comes && !is_v5() && session_present_ && !has_remote_subscription(filter))
+      compare_.fetched.insert(filter);
     if (was_sent ? !again : !comes) continue;
     compare_.request.filters.push_back(row.local_prefix + row.filter);
     if (comes) compare_.fetched.insert(filter);
   }
-  if (compare_.request.filters.empty()) return join();
+  if (compare_.request.filters.empty() && compare_.fetched.empty()) return join();
   phase_ = Phase::comparing;
   subscribe_for_comparison();
   await_page();
@@ -172,7 +175,8 @@ std::optional<BridgeComparison> BridgeProtocol::take_comparison_request() {
   if (!std::exchange(compare_.request_ready, false)) return std::nullopt;
   BridgeComparison request{compare_.request.filters,
                            std::exchange(compare_.request.remote_topics, {})};
-  if (compare_.topics_bytes <= options_.bounds.comparison) return request;
+  if (compare_.topics_bytes <= options_.bounds.comparison || request.filters.empty())
+    return request;
   // With an incomplete list, our retained messages could replace those of the other site.
   drop(request.filters.front(),
        "the other site has too many retained topics to compare them with ours; retained messages "
@@ -219,6 +223,7 @@ std::vector<mqtt::SubscribeEntry> BridgeProtocol::remote_subscriptions() {
 }
 
 bool BridgeProtocol::has_remote_subscription(std::string_view filter) const {
+  if (!is_v5() && options_.missed_connack) return false;  // MQTT 5 subscribes again in any case.
   return session_present_ && session_.filters.contains(remote_mark(settings_, filter));
 }
 
@@ -238,6 +243,7 @@ void BridgeProtocol::restore_remote_subscriptions(bool session_present) {
   for (const std::string& filter : marked_remote_filters(settings_, session_)) {
     if (!session_present) break;
     const bool is_fixed = fixed.contains(filter);
+    if (is_fixed && !has_remote_subscription(filter)) continue;
     // Retained messages that were published with QoS 0 were not queued for the bridge.
     if (is_fixed && may_come_twice(incoming_.overlap_of(filter)))
       stale_.push_back({filter, fixed.at(filter), true, true, 0});

@@ -15,6 +15,7 @@ using mqtt::PacketType;
 using mqtt::ReasonCode;
 
 constexpr std::size_t kProbeTopicsMax = 4;
+constexpr std::size_t kProbeTopicBytesMax = 256;  // The limit of AWS IoT.
 
 bool is_overload(ReasonCode reason) {
   return reason == ReasonCode::quota_exceeded || reason == ReasonCode::message_rate_too_high ||
@@ -31,6 +32,7 @@ std::vector<std::string> probe_topics_of(const BridgeSettings& settings) {
     std::string& topic = topics.emplace_back(row.remote_prefix);
     for (const char character : row.filter)
       topic += character == '+' || character == '#' ? "tandemq-probe" : std::string(1, character);
+    if (topic.size() > kProbeTopicBytesMax) topics.pop_back();
     if (topics.size() == kProbeTopicsMax) break;
   }
   return topics;
