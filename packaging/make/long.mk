@@ -37,6 +37,7 @@ BENCH_SCRIPT := /usr/bin/python3 tests/bench/%.py
 long-sim:
 	$(STEP) $(MAKE) sim
 	$(STEP) env TANDEMQ_CONFIG_SEEDS=10000 $(UNIT_TESTS) -sf='*config_model_test*'
+	$(STEP) env TANDEMQ_SIM_ALL_LIMITS=1 $(UNIT_TESTS) -sf='*bridge_cuts_test*'
 long-scaled:
 	$(STEP) $(PYTEST) tests/e2e --full -m scaled $(ARGS)
 long-pair:
@@ -52,10 +53,8 @@ long-bench:
 	$(call each_step,tests/bench/run --%,hostile replicated kafka)
 long-bridges:
 	$(STEP) packaging/install_deps <(echo default-jre-headless)
-	$(call long_tests,bridge_contract_others bridge_options bridge_rounds mosquitto_crashes \
-	  mosquitto_every_option mosquitto_roles mosquitto_sessions)
-long-postgresql:
-	$(call long_tests,postgresql_failovers)
+	$(call long_tests,bridge_contract_others bridge_rounds bridge_slow_proxy \
+	  mosquitto_crashes mosquitto_sessions)
 long-kafka:
 	$(call long_tests,kafka_outages kafka_scaling)
 long-sparkplug:

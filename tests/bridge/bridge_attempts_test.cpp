@@ -1,5 +1,7 @@
 #include "bridge/bridge_attempts.hpp"
 
+#include "tests/broker/packets.hpp"
+
 #include <functional>
 #include <string>
 #include <vector>
@@ -108,6 +110,26 @@ TEST_CASE("a site that closes the connection at MQTT 5 each time gets 3.1.1") {
   };
   CHECK(site.round() == Lines{"5", "5", "4b", "5", "5", "4b"});
   CHECK(site.round() == Lines{"4b"});
+}
+
+TEST_CASE("a message of any size leaves through a slow proxy that buffers it") {
+  for (const std::size_t bytes : {100'000U, 1'200'000U, 8'000'000U})
+    for (const std::size_t rate : {1'000U, 16'000U}) {
+      Site site;
+      site.settings.topics = {{"a", BridgeDirection::out, 1, "", ""}};
+      BridgeAttempts attempts(site.settings);
+      for (int sent = 1;; ++sent) {
+        REQUIRE(sent <= (rate >= kAssumedLineRate ? 1 : 3));
+        BridgeProtocol protocol(site.settings, attempts.next_options(site.now), site.session,
+                                site.now);
+        protocol.on_remote_packet(mqtt::Connack{true, {}, {}}, site.now);
+        protocol.on_local_packet(message("a", std::string(bytes, 'x'), 1, 7));
+        for (std::size_t passed = 0; passed < bytes; passed += rate) protocol.tick(site.now += 1s);
+        if (!protocol.end()) break;
+        CHECK(protocol.end()->went_silent);
+        attempts.record_end(protocol, site.now);
+      }
+    }
 }
 
 TEST_CASE("the settings choose the version and the clean session") {

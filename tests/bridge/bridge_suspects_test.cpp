@@ -99,6 +99,20 @@ TEST_CASE("a measure that the other site has accepted is not banned") {
   CHECK(passes(suspects, kDeep));
 }
 
+TEST_CASE("neither a timeout nor a full quota counts against a message") {
+  for (const auto cause : {&BridgeProtocol::End::went_silent, &BridgeProtocol::End::over_quota}) {
+    BridgeSuspects suspects(1);
+    BridgeProtocol::End end = closed(7);
+    end.*cause = true;
+    mqtt::Publish good = message("a", "x", 1, 7);
+    good.dup = true;
+    for (int i = 0; i < 10; ++i) {
+      suspects.record_end(end, false, kNow);
+      CHECK(suspects.check(good, kNow).empty());
+    }
+  }
+}
+
 TEST_CASE("strikes against different messages convict none") {
   BridgeSuspects suspects(1);
   for (std::uint16_t id = 6; id <= 8; ++id) suspects.record_end(closed(id), false, kNow);

@@ -15,6 +15,12 @@ void SimBridge::begin(Instant now) {
   BridgeSession session = bridge_session(here_.primary(), settings_, now, here_.entropy());
   here_.finish(now, false);
   BridgeConnectOptions greeting{{mqtt::Version::v5, true}, {}, UINT32_MAX};
+  if (far_ != nullptr) {
+    greeting = attempts_.next_options(now);
+    greeting.packet_size_max = UINT32_MAX;
+    greeting.window = suspects_.window();
+    greeting.suspects = &suspects_;
+  }
   protocol_.emplace(settings_, std::move(greeting), std::move(session), now);
   link_there_ = &there_.open(false);
 }
@@ -45,6 +51,7 @@ void SimBridge::act(Instant now, bool all) {
   take(link_there_, true, count, now);
   if (link_here_ != nullptr) take(link_here_, false, count, now);
   protocol_->tick(now);
+  if (protocol_->take_first_acceptance()) mark_joined(now);
   compare(now);
   auto packets = protocol_->take_packets();
   if (!packets.local.empty() && link_here_ == nullptr) link_here_ = &here_.open(true);
@@ -52,8 +59,32 @@ void SimBridge::act(Instant now, bool all) {
   for (mqtt::Packet& packet : packets.local)
     if (std::holds_alternative<mqtt::Connect>(packet)) tamper(packet);
   if (link_here_ != nullptr) std::ranges::move(packets.local, std::back_inserter(link_here_->up));
-  std::ranges::move(packets.remote, std::back_inserter(link_there_->up));
-  if (protocol_->end()) cut();
+  send_remote(std::move(packets.remote), now);
+  if (protocol_->end()) finish(now);
+}
+
+void SimBridge::mark_joined(Instant now) {
+  Step step(here_.primary().broker().context(), now, here_.primary().effects());
+  set_mark(step, client_of(settings_), client_of(settings_) + std::string(kJoinedMark), true);
+  here_.finish(now, true);
+}
+
+void SimBridge::send_remote(std::vector<mqtt::Packet> packets, Instant now) {
+  if (far_ != nullptr && protocol_->end() && protocol_->end()->closed_by_remote) return;
+  for (mqtt::Packet& packet : packets) {
+    if (far_ != nullptr && !far_->carry_to_site(packet, now))
+      return protocol_->on_remote_closed("the line is cut");
+    link_there_->up.push_back(std::move(packet));
+  }
+}
+
+void SimBridge::finish(Instant now) {
+  if (far_ != nullptr) {
+    there_.run(now, true);  // The packets ahead of the cut arrive.
+    attempts_.record_end(*protocol_, now);
+    if (link_here_ != nullptr) suspects_.record_end(*protocol_->end(), false, now);
+  }
+  cut();
 }
 
 void SimBridge::take(Link* link, bool from_there, std::size_t count, Instant now) {
@@ -61,6 +92,8 @@ void SimBridge::take(Link* link, bool from_there, std::size_t count, Instant now
     mqtt::Packet packet = std::move(link->down.front());
     link->down.pop_front();
     if (from_there) {
+      if (far_ != nullptr && !far_->carry_to_bridge(packet))
+        return protocol_->on_remote_closed("the line is cut");
       tamper(packet);
       protocol_->on_remote_packet(std::move(packet), now);
     } else {

@@ -3,7 +3,10 @@
 // Owned by a BridgeSimulation.
 #pragma once
 
+#include "bridge/bridge_attempts.hpp"
 #include "bridge/bridge_protocol.hpp"
+#include "bridge/bridge_suspects.hpp"
+#include "tests/sim/far_side.hpp"
 #include "tests/sim/luck.hpp"
 #include "tests/sim/site.hpp"
 
@@ -11,6 +14,7 @@
 #include <cstdint>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace tandemq::sim {
 
@@ -26,8 +30,15 @@ enum class BridgeFault : std::uint8_t {
 
 class SimBridge {
  public:
-  SimBridge(BridgeSettings settings, Site& here, Site& there, BridgeFault fault, Luck& luck)
-      : settings_(std::move(settings)), here_(here), there_(there), fault_(fault), luck_(luck) {}
+  // With `far`, the remote packets pass through it, and the bridge learns from each connection.
+  SimBridge(BridgeSettings settings, Site& here, Site& there, BridgeFault fault, Luck& luck,
+            FarSide* far = nullptr)
+      : settings_(std::move(settings)),
+        here_(here),
+        there_(there),
+        fault_(fault),
+        luck_(luck),
+        far_(far) {}
 
   // Connects if it is not connected, and hands some packets over, or all.
   void act(Instant now, bool all);
@@ -40,6 +51,9 @@ class SimBridge {
 
  private:
   void begin(Instant now);
+  void mark_joined(Instant now);
+  void send_remote(std::vector<mqtt::Packet> packets, Instant now);
+  void finish(Instant now);
   void compare(Instant now);
   void tamper(mqtt::Packet& packet);
   void take(Link* link, bool from_there, std::size_t count, Instant now);
@@ -49,6 +63,9 @@ class SimBridge {
   Site& there_;
   const BridgeFault fault_;
   Luck& luck_;
+  FarSide* const far_;
+  BridgeAttempts attempts_{settings_};
+  BridgeSuspects suspects_{settings_.max_inflight};
   std::optional<BridgeProtocol> protocol_;
   Link* link_here_ = nullptr;  // Null before there is something to say.
   Link* link_there_ = nullptr;
