@@ -24,6 +24,7 @@ BridgeConnectOptions BridgeAttempts::next_options(Instant now) {
   options.only_probes = !site_is_up_ && (closed_before_connack_ || always_probes_);
   options.was_probed = site_is_up_;
   options.after_loss = after_loss_;
+  options.loss_reported = loss_reported_;
   options.line_rate = line_rate_;
   options.missed_connack = missed_connack_;
   options.retains_will = retains_will_;
@@ -46,6 +47,7 @@ bool BridgeAttempts::record_end(const BridgeProtocol& protocol, Instant now) {
   }
   if (protocol.was_accepted()) {
     after_loss_ = end.found_no_session;
+    loss_reported_ = end.loss_reported;
     retains_will_ = protocol.limits().retains;
   } else if (end.reason_code == mqtt::ReasonCode::retain_not_supported && retains_will_) {
     retains_will_ = false;

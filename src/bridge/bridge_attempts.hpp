@@ -41,6 +41,7 @@ class BridgeAttempts {
   bool missed_connack_ = false;
   bool retains_will_ = true;
   bool after_loss_ = false;
+  bool loss_reported_ = false;
   SessionFlag session_flag_ = SessionFlag::unknown;
   BridgeEchoes echoes_;
   // The filters whose denial made the site disconnect, each with the time to retry it.

@@ -125,6 +125,7 @@ void BridgeProtocol::finish(End::Kind kind, std::string error) {
   end.unacknowledged = acks_.missing;
   end.found_no_session = joined_ && (has_lost_session_ || !session_present_) &&
                          phase_ != Phase::serving && kind != End::Kind::checked;
+  end.loss_reported = end.found_no_session && loss_reported_;
   if (acks_.missing == 1 && acks_.open[acks_.last_id]) end.sole_unacknowledged_id = acks_.last_id;
   end.made_progress = acks_.count >= limits_.window || counts_.received > 0;
   end.stuck = acks_.missing > 0 && acks_.count < limits_.window &&

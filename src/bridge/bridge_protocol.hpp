@@ -143,6 +143,7 @@ struct BridgeConnectOptions {
   bool wants_retained = true;          // False for a test, which stores nothing.
   // Whether an earlier connection found the session lost, but ended before it was serving.
   bool after_loss = false;
+  bool loss_reported = false;  // Whether that connection has told the local broker.
   BridgeBounds bounds{};
   // The remaining members are set by BridgeAttempts.
   std::size_t line_rate = kAssumedLineRate;
@@ -184,7 +185,8 @@ class BridgeProtocol {
     std::string server_reference;  // The server to use instead; may be empty.
     // Whether the session was lost, so that the next CONNACK may report the empty one left behind.
     bool found_no_session = false;
-    std::string denied;  // The filter that was denied just before the close; may be empty.
+    bool loss_reported = false;  // Whether the local broker has been told of that loss.
+    std::string denied;          // The filter that was denied just before the close; may be empty.
   };
   struct Dropped {            // Messages that were discarded for the same reason.
     std::string_view reason;  // A string literal.
@@ -394,6 +396,7 @@ class BridgeProtocol {
   bool checks_silence_ = false;
   bool lacks_qos2_ = false;  // See disable_qos2().
   bool has_lost_session_ = false;
+  bool loss_reported_ = false;  // Whether the local broker knows that the remote session is new.
   Packets packets_;
   std::vector<std::string> warnings_;
   std::vector<Dropped> dropped_;

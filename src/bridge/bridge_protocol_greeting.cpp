@@ -90,6 +90,7 @@ void BridgeProtocol::on_connack(const mqtt::Connack& packet) {
   phase_ = Phase::joining;
   read_limits(packet.properties);
   session_present_ = packet.session_present && !options_.after_loss;
+  loss_reported_ = packet.session_present && options_.loss_reported;
   if (is_probe()) return finish(End::Kind::probed, "it connects again");
   is_first_acceptance_ = !joined_ && !settings_.clean_session;
   update_session_flag();
@@ -172,7 +173,9 @@ void BridgeProtocol::connect_local() {
   const std::uint32_t ahead = std::min(full_window_, kAheadMax);
   connect.properties.add(PropertyId::receive_maximum,
                          std::min<std::uint32_t>(full_window_ + ahead, UINT16_MAX));
-  if (has_lost_session_ || (!session_present_ && !limits_.hides_session))
+  // A second report would discard the QoS 2 handshakes of the new session.
+  const bool is_new = has_lost_session_ || (!session_present_ && !limits_.hides_session);
+  if (is_new && !std::exchange(loss_reported_, true))
     connect.properties.add_user(mqtt::kNewSessionProperty, "");
   packets_.local.emplace_back(std::move(connect));
 }
