@@ -74,7 +74,7 @@ BridgeSettings settings_for(const CutCase& given) {
   for (const std::string& filter : {level + "/a", level + "/+", level + "b", level + "c"})
     settings.topics.push_back({filter, BridgeDirection::in, given.qos, "", ""});
   if (given.limits.contains(mqtt::PropertyId::shared_subscription_available))
-    settings.topics.push_back({"$share/group/s", BridgeDirection::in, 1, "", ""});
+    settings.topics.push_back({"s", BridgeDirection::in, 1, "", "", false, "$share/group/"});
   return settings;
 }
 
@@ -82,9 +82,11 @@ struct CutFixture {
   explicit CutFixture(const CutCase& wanted, std::uint64_t seed = 1) : given(wanted), random(seed) {
     far.limits = given.limits;
     if (given.past == BridgePast::inherited) {
+      const std::uint32_t qos = std::min(2U, far.limit(mqtt::PropertyId::maximum_qos));
       Link& old = hub.open(false);
       old.up.emplace_back(v5("west", 1'000));
-      if (receives()) old.up.emplace_back(mqtt::Subscribe{1, {}, {entry("t/hub", given.qos)}});
+      if (receives())
+        old.up.emplace_back(mqtt::Subscribe{1, {}, {entry("t/hub", static_cast<int>(qos))}});
       old.left = true;
     }
     run_sites();
