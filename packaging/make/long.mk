@@ -53,8 +53,10 @@ long-bench:
 	$(call each_step,tests/bench/run --%,hostile replicated kafka)
 long-bridges:
 	$(STEP) packaging/install_deps <(echo default-jre-headless)
-	$(call long_tests,bridge_contract_others bridge_rounds bridge_slow_proxy \
-	  mosquitto_crashes mosquitto_sessions)
+	$(call long_tests,bridge_contract_others bridge_options bridge_rounds bridge_slow_proxy \
+	  mosquitto_crashes mosquitto_every_option mosquitto_roles mosquitto_sessions)
+long-postgresql:
+	$(call long_tests,postgresql_failovers)
 long-kafka:
 	$(call long_tests,kafka_outages kafka_scaling)
 long-sparkplug:

@@ -66,7 +66,7 @@ void BridgeProtocol::send_connect() {
       !is_persistent() || (!joined_ && !settings_.resume && (is_v5() || is_probe()));
   connect.keep_alive_s = settings_.keep_alive_s;
   connect.client_id = settings_.client_id;
-  if (!is_probe())
+  if (!is_probe() && settings_.has_remote_state())
     connect.will = state_will(settings_.state_topic, settings_.retain && options_.retains_will);
   if (!settings_.user.empty()) connect.user_name = settings_.user;
   connect.password = options_.password;
@@ -191,6 +191,7 @@ void BridgeProtocol::announce_state() {
     return packet;
   };
   packets_.local.emplace_back(state(true));
+  if (!settings_.has_remote_state()) return;
   // A retained "1" would outlast a will that is not retained.
   mqtt::Packet remote = state(limits_.retains && options_.retains_will);
   if (!fits(remote)) return drop(settings_.state_topic, "it is larger than the other site accepts");

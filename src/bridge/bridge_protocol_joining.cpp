@@ -223,6 +223,7 @@ std::vector<mqtt::SubscribeEntry> BridgeProtocol::remote_subscriptions() {
 }
 
 bool BridgeProtocol::has_remote_subscription(std::string_view filter) const {
+  if (is_shared(filter)) return false;  // After a restart Mosquitto has only the other kind.
   if (!is_v5() && options_.missed_connack) return false;  // MQTT 5 subscribes again in any case.
   return session_present_ && session_.filters.contains(remote_mark(settings_, filter));
 }

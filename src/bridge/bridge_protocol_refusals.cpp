@@ -26,9 +26,9 @@ bool is_overload(ReasonCode reason) {
 // connection at any topic outside its access rules needs one within an outgoing line.
 std::vector<std::string> probe_topics_of(const BridgeSettings& settings) {
   std::vector<std::string> topics = {"$tandemq/probe"};
-  if (!settings.state_topic.empty()) topics = {settings.state_topic};
+  if (settings.has_remote_state()) topics = {settings.state_topic};
   for (const BridgeTopic& row : settings.topics) {
-    if (!goes_out(row) || !has_wildcard(row.filter) || is_shared(row.filter)) continue;
+    if (!goes_out(row) || !has_wildcard(row.filter)) continue;
     std::string& topic = topics.emplace_back(row.remote_prefix);
     for (const char character : row.filter)
       topic += character == '+' || character == '#' ? "tandemq-probe" : std::string(1, character);

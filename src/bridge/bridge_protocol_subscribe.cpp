@@ -83,6 +83,7 @@ void BridgeProtocol::subscribe_remote(std::vector<mqtt::SubscribeEntry> wanted, 
       deny(one.filter, error);
       continue;
     }
+    if (is_shared(one.filter)) one.no_local = false;  // [MQTT-3.8.3-4]
     const BridgeLineIndex::Overlap overlap = incoming_.overlap_of(one.filter);
     const bool overlaps = overlap.lines > 1;
     if (overlaps && limits_.subscription_ids)

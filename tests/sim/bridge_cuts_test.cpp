@@ -145,7 +145,8 @@ struct CutFixture {
 
   void check_messages(bool exactly_once) const {
     for (const auto& [from, to] : {std::pair(&at_plant, &at_hub), std::pair(&at_hub, &at_plant)}) {
-      INFO(from->topic);
+      const std::string& topic = from->topic;
+      INFO(topic);
       const std::vector<int> arrived = to->arrivals(exactly_once);
       REQUIRE(std::ranges::adjacent_find(arrived, std::greater_equal()) == arrived.end());
       REQUIRE(std::ranges::includes(arrived, from->promised));
