@@ -68,14 +68,15 @@ enum class SinkReport : std::uint8_t {
   refused_records,  // Kafka has refused records for good; they are kept in another topic.
   skipped,          // The sink has left out messages or records.
   lost_rows,        // The database lacks a row that it had committed.
+  lost_records,     // Kafka lacks records that it had committed.
 };
 // The number of SinkReport values that are states. The later ones are events.
 inline constexpr std::size_t kSinkStates = 5;
 // The KIND of each SinkReport, which is also the name of its problem.
-inline constexpr std::array<std::string_view, 10> kSinkReports = {
+inline constexpr std::array<std::string_view, 11> kSinkReports = {
     "sink_stalled",      "sink_unsubscribed", "sink_refused_rows", "sink_not_reading",
     "sink_few_replicas", "sink_fenced",       "sink_clock",        "sink_refused_records",
-    "sink_skipped",      "sink_lost_rows"};
+    "sink_skipped",      "sink_lost_rows",    "sink_lost_records"};
 
 inline constexpr std::string_view kPositionProperty = "tandemq-position";
 inline constexpr std::size_t kPositionSizeMax = 256;  // Bytes of payload.

@@ -201,6 +201,8 @@ tests:
       - {series: 'tandemq_problems{kind="sink_unsubscribed"}', values: 0x19 1x19 0x20}
       - {series: 'tandemq_problems{kind="sink_backlog"}', values: 0x19 1x19 0x20}
       - {series: 'tandemq_problems{kind="standby_sink"}', values: 0x19 1x19 0x20}
+      - {series: 'tandemq_problems{kind="sink_few_replicas"}', values: 0x19 1x19 0x20}
+      - {series: 'tandemq_problems{kind="sink_lost_records"}', values: 0x19 1x19 0x20}
       - {series: 'tandemq_problems{kind="sink_refused_rows"}', values: 0x19 1x19 0x20}
       - {series: 'tandemq_problems{kind="sink_refused_records"}', values: 0x19 1x19 0x20}
       - {series: 'tandemq_problems{kind="sink_skipped"}', values: 0x19 1x19 0x20}
@@ -211,12 +213,12 @@ tests:
         exp_samples: []
       - expr: *firing
         eval_time: 6m30s
-        exp_samples: [{labels: '{alertname="TandemqSinkLeftOut"}', value: 4}]
+        exp_samples: [{labels: '{alertname="TandemqSinkLeftOut"}', value: 5}]
       - expr: *firing
         eval_time: 8m
         exp_samples:
-          - {labels: '{alertname="TandemqSinkFailing"}', value: 6}
-          - {labels: '{alertname="TandemqSinkLeftOut"}', value: 4}
+          - {labels: '{alertname="TandemqSinkFailing"}', value: 7}
+          - {labels: '{alertname="TandemqSinkLeftOut"}', value: 5}
       - expr: *firing
         eval_time: 11m
         exp_samples: []

@@ -147,7 +147,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Kafka repeatedly fences this sink: {detail}.",
      "Give each pair that writes to this Kafka its own 'site' in kafka.conf. If each has one, "
      "find out why transactions take longer than their timeout."},
-    {Kind::sink_clock, "sink_clock", 1, 1min, 24h,
+    {Kind::sink_clock, "sink_clock", 1, 1min, 2h,
      "This sink gives records the current time: {detail}.",
      "Check the system clocks; the broker's clock stays ahead after they are set back. The header "
      "tandemq-published has the original time: docs/guides/kafka.md, 'Timestamps'."},
@@ -162,6 +162,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "The database of this sink has lost rows: {detail}.",
      "Unless you have deleted them, copy them from the former database server, and use a "
      "synchronous standby: docs/guides/postgresql.md, 'Lost rows'."},
+    {Kind::sink_lost_records, "sink_lost_records", 1, 1min, 24h,
+     "Messages from this sink may be missing or repeated: {detail}.",
+     "Unless you have deleted the topic, give it three replicas, min.insync.replicas=2 and "
+     "unclean.leader.election.enable=false."},
     // A new primary needs a minute to see the backlog again.
     {Kind::sink_backlog, "sink_backlog", 1, 1min, 90s,
      "Messages wait for this sink, and its queue is not shrinking: {detail}.",

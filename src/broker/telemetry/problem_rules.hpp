@@ -56,6 +56,7 @@ enum class ProblemKind : std::uint8_t {
   sink_refused_records,   // The same.
   sink_skipped,           // The same.
   sink_lost_rows,         // The same.
+  sink_lost_records,      // The same.
   sink_backlog,           // The client id of a sink whose queue is old and does not shrink.
   standby_sink,           // The client id of a sink beside a standby, which `other` names.
   follower_disconnected,  // A follower at another site, or follower.listen.

@@ -16,7 +16,7 @@ constexpr Milliseconds kTransactionInterval = 20ms;                 // Unless a 
 constexpr Milliseconds kSlowTransaction = 4s;  // Twice as long is still within Kafka's timeout.
 constexpr Milliseconds kRetryPauseMin = 250ms;
 constexpr Milliseconds kRetryPauseMax = 4s;
-constexpr Milliseconds kClockSeriesGap = 24h;
+constexpr Milliseconds kClockReportInterval = 1h;  // A wrong clock affects every transaction.
 // A confirmation costs the broker a commit, so a position of fewer identities is left as it is.
 constexpr std::size_t kConfirmFrom = 256;
 
@@ -48,7 +48,7 @@ std::size_t Exporter::on_disconnected() {
   suspects_ = 0;
   refusal_.clear();
   problem_.clear();
-  next_at_ = {};
+  next_at_ = next_clock_report_at_ = {};
   pause_ = {};
   queue_.connection_lost();
   return queue_.clear();
@@ -109,12 +109,12 @@ void Exporter::add_incidents(const TransactionResult& result, Instant now) {
   if (!is_committed) return;
   if (result.kept > 0)
     actions_.incidents.push_back({mqtt::SinkReport::refused_records, result.text, result.kept});
-  // The broker's clock may stay ahead for good, so only the start of a series is reported.
-  if (result.lead > 0ms && now >= std::exchange(clock_known_until_, now + kClockSeriesGap))
-    actions_.incidents.push_back(
-        {mqtt::SinkReport::clock,
-         fmt::format("the MQTT broker's clock is {} ahead of the sink's system clock",
-                     format_duration(result.lead))});
+  if (result.lead == 0ms || now < next_clock_report_at_) return;
+  next_clock_report_at_ = now + kClockReportInterval;
+  actions_.incidents.push_back(
+      {mqtt::SinkReport::clock,
+       fmt::format("the MQTT broker's clock is {} ahead of the sink's system clock",
+                   format_duration(result.lead))});
 }
 
 void Exporter::on_committed(const Transaction& transaction, const TransactionResult& result) {

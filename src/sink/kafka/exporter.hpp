@@ -105,7 +105,7 @@ class Exporter {
   const bool exactly_once_;
   LossWatch loss_watch_;
   bool strict_times_ = false;  // Whether Kafka has ever refused a time.
-  Instant clock_known_until_;  // Until this time, a replaced time is no new incident.
+  Instant next_clock_report_at_;
   SinkQueue queue_;
   std::size_t batch_max_;  // In messages. Shrinks after a timeout, and grows after a quick commit.
   Instant began_at_;       // The start of the last transaction.

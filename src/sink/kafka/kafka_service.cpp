@@ -22,6 +22,7 @@ const std::string& first_of(const std::string& text, const std::string& other) {
 
 std::string log_line_of(const Incident& incident) {
   if (incident.kind == mqtt::SinkReport::fenced) return incident.text + "; starting again.";
+  if (incident.kind == mqtt::SinkReport::lost_records) return incident.text + ".";
   if (incident.kind == mqtt::SinkReport::clock)
     return fmt::format("Records get the current time, because {}.", incident.text);
   return fmt::format("{} {}{}: {}.", plural(incident.count, "message"),

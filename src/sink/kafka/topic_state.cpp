@@ -64,12 +64,9 @@ std::vector<Incident> LossWatch::on_written(const WrittenOffsets& offsets, bool 
     std::int64_t& end = ends_[partition];
     if (range.first < end) {
       losses.push_back(
-          {mqtt::SinkReport::skipped,
-           fmt::format(
-               "Kafka has lost the committed offsets {} to {} of {}, partition {}, as after "
-               "an unclean leader election or a deletion of the topic; messages may be "
-               "missing or repeated",
-               range.first, end - 1, quote(partition.first), partition.second)});
+          {mqtt::SinkReport::lost_records,
+           fmt::format("Kafka has lost the committed offsets {} to {} of {}, partition {}",
+                       range.first, end - 1, quote(partition.first), partition.second)});
       end = range.first;
     }
     if (is_committed) end = range.last + (has_markers_ ? 2 : 1);

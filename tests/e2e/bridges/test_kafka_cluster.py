@@ -63,7 +63,7 @@ def test_committed_records_that_kafka_loses_are_reported(kafka_site):
         site.exported(plant, 1)
         cluster.truncate(plant, 0)
         site.publish("hall/1", b"next")
-        site.await_problem("sink_skipped", f"lost the committed offsets 0 to 1 of '{plant}'")
+        site.await_problem("sink_lost_records", f"lost the committed offsets 0 to 1 of '{plant}'")
         assert values(site.exported(plant, 1)) == [b"next"]
 
 

@@ -273,7 +273,7 @@ groups:
       - alert: TandemqSinkLeftOut
         expr: >-
           tandemq_problems{kind=~"sink_refused_rows|sink_refused_records|sink_skipped"} > 0
-          or tandemq_problems{kind="sink_lost_rows"} > 0
+          or tandemq_problems{kind=~"sink_lost_rows|sink_lost_records"} > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.pair }}: a sink has left something out ({{ $labels.kind }})"
