@@ -121,6 +121,7 @@ BridgeStatus BridgeLink::status() const {
       callbacks_.now() - dialled_at_ >= kStallThreshold)
     status.reason = kDialTimedOut;
   if (!protocol_) return status;
+  if (callbacks_.now() - status.since >= kStableAfter) status.short_connections = 0;
   status.counts += protocol_->counts();
   status.denied = protocol_->denied_filters();
   status.subscriptions = protocol_->remote_filters().size();
@@ -317,7 +318,7 @@ void BridgeLink::finish() {
   if (redial_now && !served_) return dial();
   const bool was_stable =
       status_.state == BridgeState::connected && callbacks_.now() - status_.since >= kStableAfter;
-  if (served_) status_.short_connections = was_stable ? 0 : status_.short_connections + 1;
+  if (was_stable) status_.short_connections = 0;
   backoff_.record_end(end, was_stable);
   const bool has_sent = served_ || end.unacknowledged > 0;
   if (has_sent &&
@@ -328,6 +329,7 @@ void BridgeLink::finish() {
     record_failure(end.error, false);
     return dial();
   }
+  if (served_ && !was_stable) ++status_.short_connections;
   fail(end.error, end.kind == Kind::refused, find_address(end.server_reference));
 }
 
