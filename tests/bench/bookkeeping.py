@@ -138,8 +138,24 @@ def sparkplug_entries(port):
             client.publish(f"spBv1.0/g/NBIRTH/{name}", b"x", qos=1)
 
 
+def ignored_pubrels(port):
+    """PUBRELs without a response: a window more at each reconnect"""
+    while True:
+        with (joined(port, "forgetful", clean=False, props=PERSISTENT) as client,
+              joined(port, "exact") as publisher):
+            packets = (one for one in iter(client.receive, None) if one.type != wire.PUBREL)
+            client.send(wire.subscribe([("f", 2)], 1))
+            next(packets)
+            for _ in range(100):
+                publisher.publish("f", qos=2)
+                client.send(wire.ack(wire.PUBREC, next(packets).packet_id))
+            client.send(wire.pingreq())
+            next(packets)
+
+
 INPUTS = [long_topics, many_filters, counted_topics, dropped_messages, refused_clients,
-          long_client_ids, full_queues, deleted_messages, ended_groups, sparkplug_entries]
+          long_client_ids, full_queues, deleted_messages, ended_groups, sparkplug_entries,
+          ignored_pubrels]
 
 # ---- The measurement.
 

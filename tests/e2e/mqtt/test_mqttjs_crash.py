@@ -10,6 +10,7 @@ import pytest
 
 from support import wire
 from support.paths import ROOT, SUPPORT
+from support.ports import free_port
 from support.rule import rule
 from support.scale import scaled, seed
 from support.wait import TIMEOUT_S
@@ -17,8 +18,8 @@ from support.wait import TIMEOUT_S
 TOPIC = "line/count"
 
 
-def start_publisher(one, version):
-    url = f"mqtt://{':'.join(one.login)}@127.0.0.1:{one.port}"
+def start_publisher(one, port, version):
+    url = f"mqtt://{':'.join(one.login)}@127.0.0.1:{port}"
     return subprocess.Popen(
         ["node", SUPPORT / "qos2_publisher.js", url, str(version), TOPIC],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE,
@@ -47,11 +48,13 @@ def doubled(numbers):
 @pytest.mark.on_disk  # A commit takes long enough for a crash to interrupt it.
 @rule("[MQTT-4.3.3-10, MQTT311-4.3.3-2] QoS 2 of MQTT.js arrives once through crashes")
 def test_qos2_of_mqttjs_arrives_once_through_crashes(daemon, version):
-    one, dice, crashes = daemon(), random.Random(seed()), scaled(2, 20)
+    port = free_port()
+    one = daemon(f"--listener=mqtt://127.0.0.1:{port}?offer_topic_aliases=true")
+    dice, crashes = random.Random(seed()), scaled(2, 20)
     with join_archive(one) as archive:
         archive.subscribe((TOPIC, 2))
     watched = []
-    with start_publisher(one, version) as publisher:
+    with start_publisher(one, port, version) as publisher:
         try:
             for _ in range(crashes):
                 watched += watch_until_crash(one, dice.randrange(15, 50))
