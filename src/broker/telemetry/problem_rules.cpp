@@ -264,7 +264,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Repeatedly closes its connection just after its first messages. The MQTT client of lwIP does "
      "this if a topic is split between two TCP segments.",
      "If the device uses lwIP, add 'separate_packets=true' to the listener of port {detail}, and "
-     "restart the broker."},
+     "restart the broker. Otherwise, let it send DISCONNECT before it closes."},
     {Kind::reconnects, "reconnects", 10, 1min, 2min,
      "Reconnects repeatedly. Its last connection ended: {detail}.",
      "See the reasons: tandemqctl explain {subject argument}", true},
@@ -331,7 +331,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Does not respond to {detail} that the broker sent again after a reconnect; Boost.MQTT5 has "
      "this fault. {other}.",
      "Subscribe with QoS 1, or use another library. To clear these packets, let the client connect "
-     "once with Clean Start while its queue is empty."},
+     "once with Clean Start while its queue is empty, and subscribe again."},
     {Kind::slow_reader, "slow_reader", 1, 1min, 5min,
      "Reads too slowly and has lost QoS 0 messages, most recently on '{detail}'.",
      "Narrow its subscriptions, or check its network connection."},

@@ -262,8 +262,12 @@ class ListenerTranslator {
 
   Result<void> add_compatibility() {
     // TCP_NODELAY is always on here, but Mosquitto also writes each packet by itself.
-    if (settings_.global.is_true("set_tcp_nodelay") && !is_unix() && !is_websocket())
+    if (settings_.global.is_true("set_tcp_nodelay") && !is_unix() && !is_websocket()) {
       add("separate_packets", "true");
+      note(Kind::differs,
+           "set_tcp_nodelay has become separate_packets, which costs CPU time. Remove that "
+           "parameter unless devices with lwIP use this listener.");
+    }
     if (parse_number<std::uint16_t>(value("max_topic_alias")) > 0U) {
       add("offer_topic_aliases", "true");
       note(Kind::differs,
