@@ -12,6 +12,7 @@ constexpr int kStrikesMax = 3;
 // The probe messages that precede a suspect, by its strikes. The suspect also goes first, because a
 // probe may use up a small quota. Several probes in a row show that there is no such quota.
 constexpr std::array<int, kStrikesMax + 1> kProbesByStrikes = {0, 1, 0, 3};
+constexpr int kDiscreetSearches = 3;  // The searches that use only the first probe topic.
 constexpr Milliseconds kBanTime = 60s;
 constexpr std::size_t kBannedTopicsMax = 100;
 // A message within these measures is ordinary, and never a reason to hold back others.
@@ -44,12 +45,14 @@ int BridgeSuspects::probes_before(const mqtt::Publish& packet, bool may_lack_qos
 }
 
 bool BridgeSuspects::record_failed_probe(std::size_t topics) {
-  if (++probe_topic_ < topics) {
+  // Subscribers can see the later topics, so a short fault must not lead to them.
+  if (failed_searches_ >= kDiscreetSearches && ++probe_topic_ < topics) {
     strikes_ = 1;
     window_ = 1;
     return true;
   }
   // The broker takes nothing, so neither the message, its QoS nor the window was the cause.
+  ++failed_searches_;
   probe_topic_ = 0;
   strikes_ = 0;
   lowered_id_ = 0;
@@ -110,7 +113,7 @@ void BridgeSuspects::record_ping() {
 }
 
 void BridgeSuspects::record_response(std::uint16_t packet_id) {
-  if (packet_id == suspect_id_) strikes_ = 0;
+  if (packet_id == suspect_id_) strikes_ = failed_searches_ = 0;
   if (!fence_ || fence_->packet_id != packet_id) return;
   raise_to(accepted_, fence_->sent);
   fence_.reset();

@@ -84,6 +84,7 @@ class BridgeSuspects {
   std::uint16_t lowered_id_ = 0;  // The culprit that got the second chance; 0: none.
   bool has_accepted_qos2_ = false;
   std::size_t probe_topic_ = 0;
+  int failed_searches_ = 0;      // The searches in a row in which no probe message passed.
   bool message_blamed_ = false;  // Whether the last DISCONNECT named a fault of the message.
   bool topic_blamed_ = false;    // Whether the last DISCONNECT blamed the topic.
   Shape accepted_;               // The maxima that the broker is known to accept.
