@@ -113,8 +113,10 @@ void BridgeProtocol::fetch_retained() {
 void BridgeProtocol::watch_echoes() {
   if (is_v5() || options_.echoes == nullptr) return;
   const Instant last = std::max(message_at_, acks_.at);
-  options_.echoes->tick(is_idle() && now_ - last >= kEchoQuietTime &&
-                        acks_.last_answered_ping > last);
+  const bool is_quiet =
+      is_idle() && now_ - last >= kEchoQuietTime && acks_.last_answered_ping > last;
+  options_.echoes->tick(is_quiet);
+  if (is_quiet) compare_.repeats.clear();  // A full remote queue has dropped these copies.
   limits_.lacks_bridge_flag = options_.echoes->is_active();
 }
 
