@@ -161,8 +161,8 @@ Result<BridgeAddress> parse_address(std::string_view text) {
   BridgeAddress address;
   const std::size_t query = std::min(text.find('?'), text.size());
   address.text = text.substr(0, query);
-  if (const std::size_t at = text.find('@', query); at < text.find('=', query))
-    return failure("a login belongs in the keys user and password");  // Its password has a '?'.
+  const auto has_login = failure("expected HOST:PORT; a login belongs in user and password");
+  if (text.find('@', query) < text.find('=', query)) return has_login;  // Its password has a '?'.
   const auto scheme = std::ranges::find_if(
       kSchemes, [&](const Scheme& one) { return text.starts_with(one.prefix); });
   if (scheme == kSchemes.end())
@@ -182,6 +182,7 @@ Result<BridgeAddress> parse_address(std::string_view text) {
   if (place.find(':') == std::string::npos || place.ends_with(']'))
     place += fmt::format(":{}", scheme->port);
   const auto parsed = parse_host_port(place);
+  if (!parsed && text.find('@') != text.npos) return has_login;
   if (!parsed) return tl::unexpected(parsed.error());
   if (parsed->host.empty() || parsed->port == 0)
     return failure(quote(address.text) + ": expected a host and a port from 1 to 65535");

@@ -35,7 +35,8 @@ std::string without_login(std::string_view message) {
   const std::size_t start = message.find('\'');
   const std::size_t colon = message.find(':', start);
   const std::size_t at = message.find('@', colon);
-  if (at == message.npos || message[colon - 1] == '\'' || message.find("=/", colon) < at)
+  if (at == message.npos || message[colon - 1] == '\'' ||
+      message.find("=/", message.find('?', colon)) < at)
     return std::string(message);  // The '@' belongs to the reason, or to the path of a file.
   const std::size_t reason = message.rfind("': ");
   const std::size_t end = std::max(message.rfind('@'), reason == message.npos ? 0 : reason);

@@ -182,7 +182,7 @@ def test_a_failed_reload_takes_no_secret_to_the_log_or_the_problems(daemon, tmp_
     bridges.touch()
     one = daemon(f"--config={conf}", f"--bridge.file={bridges}")
     urls = [f"{scheme}user:{password}@host:1" for scheme in ("", "mqtt://", "https://", "typo://")
-            for password in ("planted", "planted/planted", "planted' @planted", "planted?planted")]
+            for password in ("planted", "planted=/planted", "planted' @planted", "planted?planted")]
     slips = [" planted", ": planted", " planted==", " https://host/planted?key=planted"]
     faults = [(conf, f"{key} = {url}") for url in urls
               for key in ("listener", "auth.http_url", "witness.etcd", "replication.peer")]
@@ -191,6 +191,7 @@ def test_a_failed_reload_takes_no_secret_to_the_log_or_the_problems(daemon, tmp_
                for key in ("vip.command", "failover.fence_command")]
     faults += [(conf, "alert.smtp_password" + slip) for slip in slips]
     faults += [(bridges, f"[west]\naddress = {url}") for url in urls]
+    faults += [(bridges, "[west]\naddress = mqtt://user:planted?a=planted@host")]
     faults += [(bridges, "[west]\npasword" + slip) for slip in slips]
     for file, text in faults:
         file.write_text(text + "\n")
