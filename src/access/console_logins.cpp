@@ -140,13 +140,14 @@ std::string ConsoleLogins::known_networks() const {
   return lines;
 }
 
-void ConsoleLogins::add_known_networks(std::string_view lines, const Accounts* accounts) {
+void ConsoleLogins::add_known_networks(std::string_view lines, const Accounts* accounts,
+                                       Instant wall) {
   for (std::string_view line : split_lines(lines)) {
     const auto used_ms = parse_number<std::int64_t>(take_until(line, ' '));
     const std::string network(take_until(line, ' '));
     const std::string user(line);
     if (used_ms && !user.empty() && (accounts == nullptr || accounts->people.contains(user)))
-      remember_network(user, network, Instant{*used_ms});
+      remember_network(user, network, std::min(Instant{*used_ms}, wall));
   }
 }
 

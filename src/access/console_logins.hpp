@@ -114,7 +114,7 @@ class ConsoleLogins {
   // Returns a line "WALL_MS NETWORK ACCOUNT" for each network from which an account has been used.
   [[nodiscard]] std::string known_networks() const;
   // Merges such lines, and skips all others. `accounts` is null if they are not known.
-  void add_known_networks(std::string_view lines, const Accounts* accounts);
+  void add_known_networks(std::string_view lines, const Accounts* accounts, Instant wall);
 
  private:
   using Numbers = std::set<std::uint64_t>;  // In the order of expiry; see pass_number().

@@ -121,7 +121,7 @@ Result<void> ConsoleService::open(std::uint16_t port) {
   logins_->end_before(Instant{leading_number<std::int64_t>(take_until(rest, '\n')).value_or(0)});
   for (const std::string_view line : split_lines(rest))
     logins_->use(parse_number<std::uint64_t>(line).value_or(0), clock_.wall());
-  logins_->add_known_networks(rest, nullptr);
+  logins_->add_known_networks(rest, nullptr, clock_.wall());
   return is_new ? file_writer()() : Result<void>();
 }
 
@@ -304,7 +304,7 @@ void ConsoleService::on_peer_report(const Report& theirs) {
   if (theirs.kind == Report::Kind::findings && !theirs.bytes.empty())
     findings_.set_peer_report(theirs.bytes);
   if (theirs.kind == Report::Kind::networks && logins_) {
-    logins_->add_known_networks(theirs.bytes, accounts());
+    logins_->add_known_networks(theirs.bytes, accounts(), clock_.wall());
     share_networks();
   }
   if (theirs.kind != Report::Kind::console || !logins_) return;

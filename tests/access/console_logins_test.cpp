@@ -245,11 +245,12 @@ TEST_CASE("both nodes agree on the newest networks of each account that exists")
   std::string newest;
   for (std::size_t host = 10; host < 50; ++host) {
     const std::string line = std::to_string(host) + " 192.0.2." + std::to_string(host) + " anna\n";
-    (host % 2 == 0 ? first : second).add_known_networks(line, &accounts);
+    (host % 2 == 0 ? first : second).add_known_networks(line, &accounts, kNoon);
     if (host >= 50 - ConsoleLogins::kKnownNetworksMax) newest += line;
   }
-  first.add_known_networks(second.known_networks() + "77\n99 192.0.2.1 deleted\n", &accounts);
-  second.add_known_networks(first.known_networks(), &accounts);
+  first.add_known_networks(second.known_networks() + "77\n99 192.0.2.1 deleted\n", &accounts,
+                           kNoon);
+  second.add_known_networks(first.known_networks(), &accounts, kNoon);
   CHECK(first.known_networks() == newest);
   CHECK(second.known_networks() == newest);
 }
