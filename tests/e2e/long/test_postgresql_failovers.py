@@ -90,5 +90,5 @@ def test_every_row_is_stored_once(daemon, tmp_path):
             assert servers.primary.sql(f"SELECT count(*), count(DISTINCT value) FROM {table}") == [
                 [str(load.count)] * 2], table
         wait_until(lambda: not broker.problem("sink_stalled"), "the end of the problem")
-        assert not broker.problem("sink_lost_rows")
+        assert not any("has lost rows" in sink.log.read_text() for sink in sinks.values())
         print(f"Each of the {len(sinks)} tables has all {load.count:,} messages once.")
