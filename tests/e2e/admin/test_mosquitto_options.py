@@ -82,6 +82,7 @@ def test_a_user_name_gives_no_reserved_client_id(tmp_path, pki):
         setup.start_imported()
         for user in ("", "$bridge/hub", "$sink/db"):
             assert probes.code(setup, user=user) == 0x87
+        assert probes.code(setup, name="$sink/db", user="ann") == 0x85
 
 
 @pytest.mark.parametrize("qos", [0, 1])

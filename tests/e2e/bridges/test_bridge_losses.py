@@ -73,6 +73,21 @@ def test_a_message_above_the_size_limit_of_mosquitto_is_refused_at_once(daemon, 
         edge.stop()
 
 
+def test_a_payload_above_the_limit_holds_up_no_bridge(daemon, tmp_path):
+    for direction in ("in", "out"):
+        source, limited = daemon(), daemon("--limits.max_payload_size=1000")
+        one, hub = (limited, source) if direction == "in" else (source, limited)
+        apply(one, tmp_path, hub.port, f"t {direction} 1")
+        await_connected(one)
+        if direction == "in":
+            wait_until(lambda one=one: bridge_of(one).get("subscriptions"), "the subscription")
+        with source.connected() as writer, limited.connected() as reader:
+            reader.subscribe(("t", 1))
+            writer.publish("t", "x" * 1001, 1)
+            writer.publish("t", "next", 1)
+            reader.take("next")
+
+
 def test_lines_that_overlap_bring_a_message_once(daemon, edge, tmp_path):
     one = daemon()
     with one.connected(V5) as here, Client(edge.port, V5) as there:

@@ -164,6 +164,18 @@ def test_scram(guarded, version):
         assert [row["user"] for row in guarded.ask_rows("clients list")] == ["scram"]
 
 
+def test_the_proven_user_becomes_the_client_id(daemon, tmp_path):
+    port, users = free_port(), written(tmp_path / "passwords", scram_line("ann", "secret"))
+    one = daemon(f"--auth.password_file={users}",
+                 f"--listener=mqtt://127.0.0.1:{port}?client_id_from=user")
+    with Client(port) as client:
+        scram = Scram("ann", "secret")
+        begin(client, scram, client_id="bob")
+        prove(client, scram)
+        client.expect(wire.CONNACK, reason=0)
+        assert [row["client"] for row in one.ask_rows("clients list")] == ["ann"]
+
+
 @rule("SCRAM: a wrong password and an unknown user look alike", NEW)
 @pytest.mark.parametrize("user", ["scram", "nobody", "mosquitto2"])
 def test_scram_refused(guarded, version, user):
