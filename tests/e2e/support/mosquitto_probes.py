@@ -12,7 +12,7 @@ import time
 from support import wire
 from support.client import Client, unique
 from support.sessions import keep
-from support.tls_client import TlsClient, context, tls_pub
+from support.tls_client import TlsClient, context, s_client
 from support.wire import V31, V311, V5
 from support.ws_client import WsClient, request
 
@@ -311,9 +311,14 @@ def cipher(version):
 
 
 def shared_keys(setup):
+    """Uses TLS 1.2, because 1.3 falls back to the listener's certificate without the key."""
+    visit = wire.connect("keyed", V311, keep_alive=60, login=None) + wire.publish(
+        "t", b"x", 1, version=V311) + wire.disconnect()
     with connected(setup.spare) as reader:
         reader.subscribe("t")
+        seen = {}
         for key in (PSK, "cd" * 16):
-            tls_pub(setup.port, "--psk-identity", "ann", "--psk", key, "--tls-version", "tlsv1.2",
-                    "--ciphers", "PSK", "-t", "t", "-m", key, "-q", 1)
-        return {"accepted": [message.payload for message in drain(reader)]}
+            s_client(setup.port, "-quiet", "-tls1_2", "-cipher", "PSK", "-psk_identity", "ann",
+                     "-psk", key, sends=visit)
+            seen[key] = len(drain(reader))
+        return seen
