@@ -24,7 +24,7 @@ def pki(tmp_path_factory):
 
 
 @pytest.mark.parametrize("name", [
-    "default-messages", "include_dir", "message_size_limit", "protocol", "psk_hint",
+    "default-messages", "include_dir", "message_size_limit", "protocol", "psk_hint-certificate",
     "use_username_as_clientid"])
 def test_clients_see_the_same_or_the_report_says_so(tmp_path, pki, name):
     compare(name, tmp_path, pki)

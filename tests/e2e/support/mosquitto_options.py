@@ -107,7 +107,9 @@ CASES = {
     "port": OptionCase("port {port}", probes.addresses),
     "protocol": OptionCase(OPEN + "protocol websockets; socket_domain ipv4", probes.pages),
     "psk_file": OptionCase(KEYS + OPEN + "psk_hint plant", probes.shared_keys),
-    "psk_hint": OptionCase(KEYS + TLS + "psk_hint plant", probes.shared_keys),
+    "psk_hint": OptionCase(KEYS + OPEN + "psk_hint plant", probes.shared_keys),
+    "psk_hint-certificate": OptionCase(  # Mosquitto 2.0.11 accepts no key beside a certificate.
+        KEYS + TLS + "psk_hint plant", probes.shared_keys, recorded={probes.PSK: 1, "cd" * 16: 0}),
     "queue_qos0_messages": OptionCase(OPEN + "queue_qos0_messages true", probes.backlog(3, qos=0)),
     "require_certificate": OptionCase(MUTUAL, probes.certificates),
     "retain_available": OptionCase(OPEN + "retain_available false",
