@@ -95,10 +95,9 @@ constexpr ConfigOption kNodeOptions[] = {
     {"auth.keep_connections", [](Config& c) -> ConfigField { return &c.auth.keep_connections; },
      any(), kLive,
      "Whether clients stay connected when their password or pre-shared key is replaced, their "
-     "token's key is "
-     "removed, their certificate is revoked, or anonymous access ends. "
-     "Set it during a planned rotation; setting it back to false "
-     "disconnects them. Deleting a user still disconnects its clients, but keeps their sessions."},
+     "token's key is removed, their certificate is revoked, or anonymous access ends. Set it "
+     "during a planned rotation; setting it back to false disconnects them. Deleting a user still "
+     "disconnects its clients, but keeps their sessions."},
     {"auth.trust", [](Config& c) -> ConfigField { return &c.trust_rules; }, any(), kLive,
      "Grants a trusted role to clients: 'ROLE user NAME', or 'ROLE address NETWORK' for clients "
      "that do not log in. Repeat the key for more rules. The role bridge is for bridges that "

@@ -284,12 +284,11 @@ std::string trust_side_effect(std::string_view pem, std::string_view old_pem) {
       names.push_back(text_of_name(X509_get_subject_name(authority.get())));
   }
   if (names.empty()) return {};
-  const std::string list = join(names, "; ", kNamedAuthoritiesMax);
-  return has_root ? "The file gets its first root CA, so it would refuse the devices of each CA "
-                    "whose own root it lacks: " +
-                        list + "."
-                  : "The file loses its last root CA, so it would begin to admit every client of " +
-                        list + ".";
+  const char* const effect =
+      has_root ? "The file gets its first root CA, so it would refuse the devices of each CA whose "
+                 "own root it lacks: "
+               : "The file loses its last root CA, so it would begin to admit every client of ";
+  return effect + join(names, "; ", kNamedAuthoritiesMax) + ".";
 }
 
 CertificateSummary summarize_certificate(std::string_view pem) {

@@ -7,8 +7,8 @@
 
 namespace tandemq {
 
-inline constexpr std::string_view kReadOnlyState =
-    "25006";  // The SQLSTATE of a write to a standby.
+// The SQLSTATE of a write to a standby.
+inline constexpr std::string_view kReadOnlyState = "25006";
 
 struct DatabaseError {
   std::string_view state;         // The SQLSTATE; empty if the connection was lost.
