@@ -69,6 +69,7 @@ nav:
       - Ports: reference/ports.md
       - Limits: reference/limits.md
       - Bridge settings: reference/bridges.md
+      - Mosquitto options: reference/mosquitto.md
       - Kafka connector: reference/kafka.md
       - PostgreSQL sink: reference/postgresql.md
       - keepalived: reference/keepalived.md
