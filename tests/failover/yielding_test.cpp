@@ -38,6 +38,18 @@ TEST_CASE("a node yields only if its peer alone has acknowledged something since
   }
 }
 
+TEST_CASE("a node yields again if the winner has died before the first record of its term") {
+  for (const bool has_yielded : {false, true})
+    for (const Lsn acknowledged : {kFork, kFork + 1}) {
+      Hello newer = hello_of({{{5, kOlder}, 1}, {{6, kNewer}, kFork + 1}}, 120, acknowledged);
+      newer.outdated = has_yielded;
+      Hello winner = hello_of({{{5, kOlder}, 1}}, 150, 150);
+      winner.term_seen = {7, kOlder};
+      CHECK(must_yield(newer, kNewer, winner) == (has_yielded && acknowledged == kFork));
+      CHECK_FALSE(must_yield(winner, kOlder, newer));
+    }
+}
+
 TEST_CASE("a node that has led alone yields to a longer log of its own term") {
   Hello reverted = hello_of({{{5, kOlder}, 1}}, kFork, kFork);
   const Hello standby = hello_of({{{5, kOlder}, 1}}, 150, 150);
