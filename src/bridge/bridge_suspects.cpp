@@ -9,9 +9,10 @@ namespace tandemq {
 namespace {
 
 constexpr int kStrikesMax = 3;
-// The probe messages that precede a suspect, by its strikes. The suspect also goes first, because a
-// probe may use up a small quota. Several probes in a row show that there is no such quota.
-constexpr std::array<int, kStrikesMax + 1> kProbesByStrikes = {0, 1, 0, 3};
+// The probe messages that precede a suspect, by its strikes. The suspect first goes alone, because
+// a probe may use up a small quota. Its last attempt lies between two rows of probes, so that the
+// end of a fault cannot be mistaken for proof against the message.
+constexpr std::array<int, kStrikesMax + 1> kProbesByStrikes = {0, 0, 3, 3};
 constexpr int kDiscreetSearches = 3;  // The searches that use only the first probe topic.
 constexpr Milliseconds kBanTime = 60s;
 constexpr std::size_t kBannedTopicsMax = 100;
@@ -47,7 +48,7 @@ int BridgeSuspects::probes_before(const mqtt::Publish& packet, bool may_lack_qos
 bool BridgeSuspects::record_failed_probe(std::size_t topics) {
   // Subscribers can see the later topics, so a short fault must not lead to them.
   if (failed_searches_ >= kDiscreetSearches && ++probe_topic_ < topics) {
-    strikes_ = 1;
+    strikes_ = kStrikesMax - 1;
     window_ = 1;
     return true;
   }
