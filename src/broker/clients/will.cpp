@@ -151,7 +151,9 @@ void publish_will(Step& step, std::string_view client_id) {
   // CONNECT refuses such a will, but a backup may come from anywhere.
   if (is_reserved(will.message->topic)) return refuse_will(DropReason::reserved_topic);
   // If logins have roles, the right was checked with the CONNECT (broker/clients/connect.cpp).
-  if (!step.context.policy.access->may_while_offline({will.client_id, will.user_name},
+  // No access rules apply to this broker's own bridges, whose will is their state.
+  if (!will.client_id.starts_with(kBridgePrefix) &&
+      !step.context.policy.access->may_while_offline({will.client_id, will.user_name},
                                                      Action::publish, will.message->topic)) {
     audit_will_denied(step, will);
     note_denied(step, will.client_id, "publish to", will.message->topic);
