@@ -142,6 +142,24 @@ class ListenerTranslator {
                             own_.find(option)->place, value(option), remedy));
   }
 
+  // `tls set` reaches only the listeners that both nodes of a pair would have.
+  [[nodiscard]] std::string renewal_advice(bool lacks_chain) const {
+    const std::string certificate =
+        lacks_chain ? full_chain_of(value("certfile")) : value("certfile");
+    const std::string& host = listener_.host;
+    const bool is_wildcard = host.empty() || host == "0.0.0.0" || host == "::";
+    const std::string steps = is_wildcard
+                                  ? fmt::format("Run 'tandemqctl tls set {} {} --port={}'",
+                                                certificate, value("keyfile"), listener_.port)
+                                  : fmt::format(
+                                        "Copy {} and {} over the listener's cert and key, and run "
+                                        "'tandemqctl tls reload'",
+                                        certificate, value("keyfile"));
+    return steps +
+           " after each renewal; with certbot, do that in the --deploy-hook. See "
+           "docs/guides/certificate.md.";
+  }
+
   void note(Kind kind, const std::string& text) { files_.note(kind, place() + text); }
   [[nodiscard]] std::string place() const {
     return listener_.place.empty() ? "the default listener: " : listener_.place;
@@ -183,12 +201,7 @@ class ListenerTranslator {
       if (!certificate->ends_with('\n')) *certificate += '\n';
       add("cert", files_.add(*certificate + chain, ".crt", value("certfile"), false));
     }
-    note_renewal(
-        "certfile",
-        fmt::format("Run 'tandemqctl tls set {} {} --port={}' after each renewal; with certbot, "
-                    "make that command the --deploy-hook. See docs/guides/certificate.md.",
-                    chain.empty() ? value("certfile") : full_chain_of(value("certfile")),
-                    value("keyfile"), listener_.port));
+    note_renewal("certfile", renewal_advice(!chain.empty()));
     if (auto added = add_file("keyfile", "key", ".key", true); !added) return added;
     if (required) return add_client_certificates(*trusted);
     if (names_user)

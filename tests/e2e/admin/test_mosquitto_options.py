@@ -69,7 +69,10 @@ def test_the_reported_command_renews_the_certificate_of_certbot(tmp_path, pki):
     for name, source in (("cert", "server.pem"), ("fullchain", "full.pem")):
         (tmp_path / f"{name}.pem").symlink_to(pki.directory / source)
     conf = OPEN + "certfile {dir}/cert.pem; cafile {pki}/chain.pem; keyfile {pki}/server.key"
-    with Setup(tmp_path, pki, conf) as setup:
+    with Setup(tmp_path / "one-address", pki, conf.replace("{dir}", str(tmp_path))) as setup:
+        report = setup.run_import(f"--out={setup.directory}/new.conf", "--no-db")
+        assert f"Copy {tmp_path}/fullchain.pem" in report and "tls set" not in report
+    with Setup(tmp_path, pki, conf.replace("127.0.0.1", "0.0.0.0")) as setup:
         setup.start_imported()
         command = re.search(r"'tandemqctl (tls set .*?)'.*certbot", setup.report)[1]
         done = Ctl(setup.daemon.directory / "admin.sock").run(*command.split())

@@ -162,7 +162,7 @@ TEST_CASE("pages of every site get in without a password only where Mosquitto le
 
 TEST_CASE("the report says how to renew each copied file that expires") {
   const std::string text =
-      "listener 1 ::1\ncertfile c\nkeyfile k\ncafile a\nrequire_certificate true\ncrlfile r\n";
+      "listener 1 ::\ncertfile c\nkeyfile k\ncafile a\nrequire_certificate true\ncrlfile r\n";
   const std::string report =
       report_of(translate_mosquitto_conf({{"m", text, ""}}, {.files = "/new"}));
   for (const char* part : {"'tandemqctl tls set c k --port=1'", "certbot", "list to /new.crl"})

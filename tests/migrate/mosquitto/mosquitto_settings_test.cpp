@@ -6,13 +6,13 @@ using namespace tandemq;
 
 TEST_CASE("an option belongs to the listener above it if per_listener_settings says so") {
   std::vector<MosquittoNote> notes;
-  const std::string text = "listener 1 # one\nacl_file a\nmax_qos 1\nlistener 2\nacl_file b\n";
+  const std::string text = "listener 1 # one\nacl_file a\nmax_qos 2\nlistener 2\nacl_file b\n";
   const MosquittoSettings all = read_mosquitto_settings({{"m", text, ""}}, notes);
   REQUIRE(all.listeners.size() == 2);
   CHECK(all.global.find("acl_file")->value == "b");
   CHECK(all.global.find("acl_file")->place == "m:5: acl_file: ");
   CHECK(all.listeners[0].own.find("acl_file") == nullptr);
-  CHECK(all.listeners[0].own.find("max_qos")->value == "1");
+  CHECK(all.listeners[0].own.find("max_qos")->value == "2");
   CHECK_FALSE(all.is_local_only);
   const MosquittoSettings each =
       read_mosquitto_settings({{"m", "per_listener_settings true\n" + text, ""}}, notes);
