@@ -160,8 +160,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Read the sink's log, and fix the cause: docs/guides/kafka.md, 'Skipped records'."},
     {Kind::sink_lost_rows, "sink_lost_rows", 1, 1min, 24h,
      "The database of this sink has lost rows: {detail}.",
-     "Unless you have deleted them, copy them from the former database server, and use a "
-     "synchronous standby: docs/guides/postgresql.md, 'Lost rows'."},
+     "Unless you have deleted them, copy them from the former database server, and use "
+     "synchronous replication: docs/guides/postgresql.md, 'Lost rows'."},
     {Kind::sink_lost_records, "sink_lost_records", 1, 1min, 24h,
      "Messages from this sink may be missing or repeated: {detail}.",
      "Unless you have deleted the topic, give it three replicas, min.insync.replicas=2 and "
