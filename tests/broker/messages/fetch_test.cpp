@@ -170,11 +170,11 @@ TEST_CASE("what is in flight is read back and sent again, before all that waits"
   Client& back = lab.join(v5("c", 100'000));
   CHECK(back.all() == Lines{"PUBREL #1"});
   CHECK(answer_request(lab));
-  CHECK(back.all() == Lines{"t 2 q2 #2 dup"});
+  CHECK(back.all() == Lines{"t 2 q2 #2 dup", "t 3 q2 #3"});  // The PUBREL is outside the window.
   back.send(ack(PacketType::pubcomp, 1));
   while (answer_request(lab)) {
   }
-  CHECK(back.all() == Lines{"t 3 q2 #3"});
+  CHECK(back.all().empty());
 }
 
 TEST_CASE("what has expired on disk is dropped without being read") {

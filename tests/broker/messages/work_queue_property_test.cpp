@@ -33,6 +33,7 @@ struct GroupWorker {
   std::map<std::size_t, int> granted;   // The QoS of each of its groups.
   std::deque<mqtt::Ack> pending_acks;   // The acknowledgements that it has yet to send.
   std::map<std::size_t, int> received;  // The first job of each group in the current action.
+  std::set<std::uint16_t> in_window;    // The ids of this connection's unfinished PUBLISH packets.
 };
 
 class WorkScript {
@@ -133,6 +134,7 @@ class WorkScript {
   static void forget_connection(GroupWorker& worker) {
     worker.client = nullptr;
     worker.pending_acks.clear();
+    worker.in_window.clear();
     if (!worker.persistent) worker.granted.clear();
   }
 
@@ -154,7 +156,9 @@ class WorkScript {
       for (const auto& membership : worker.granted)
         expected[membership.first] = oldest_job_for(worker, membership.first);
     worker.received.clear();
-    worker.client->send(worker.pending_acks.front());
+    const mqtt::Ack next = worker.pending_acks.front();
+    if (next.type != PacketType::pubrec) worker.in_window.erase(next.packet_id);
+    worker.client->send(next);
     worker.pending_acks.pop_front();
     settle();
     for (const auto& received : worker.received)
@@ -173,10 +177,12 @@ class WorkScript {
       return worker.pending_acks.push_back(ack(PacketType::pubcomp, release->packet_id));
     const auto& publish = std::get<mqtt::Publish>(packet);
     const bool is_qos2 = publish.qos == QoS::exactly_once;
-    if (publish.qos != QoS::at_most_once)
+    if (publish.qos != QoS::at_most_once) {
       worker.pending_acks.push_back(
           ack(is_qos2 ? PacketType::pubrec : PacketType::puback, publish.packet_id));
-    CHECK(worker.pending_acks.size() <= worker.window);
+      CHECK(worker.in_window.insert(publish.packet_id).second);
+    }
+    CHECK(worker.in_window.size() <= worker.window);
     const auto identifier = publish.properties.number(PropertyId::subscription_identifier);
     if (!identifier) return;
     const Job job{*identifier - 1, std::stoi(publish.payload)};
@@ -220,7 +226,7 @@ class WorkScript {
   }
 
   void check_rule(const GroupWorker& worker) const {
-    if (worker.client == nullptr || worker.pending_acks.size() == worker.window) return;
+    if (worker.client == nullptr || worker.in_window.size() == worker.window) return;
     INFO(worker.name);
     REQUIRE(queue_of(worker).queued_count() == 0);
     for (const auto& membership : worker.granted)
