@@ -132,5 +132,5 @@ def test_the_primary_reports_the_files_of_the_standby(pair, tmp_path):
     nodes.standby.stop()
     own["b"].cert.write_text(own["a"].cert.read_text())
     own["b"].key.write_text(own["a"].key.read_text())
-    nodes.standby.start()
+    nodes.standby.begin()
     await_problems(nodes.primary, "tls_file_expiring", 0)

@@ -83,5 +83,5 @@ def test_the_announced_limits_apply_to_the_will_and_to_subscriptions(daemon, mos
         await_connected(one)
         assert show(one)["protocol"] == "MQTT 5"
         assert all(f"{topic} (QoS 1)" in hub.text() for topic in topics)
-        one.stop()
+        one.restart()
         there.take("0")

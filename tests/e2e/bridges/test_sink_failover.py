@@ -41,6 +41,11 @@ def store(broker, sink, *payloads):
     wait_until(lambda: unacknowledged(broker) == 0, "the acknowledgements", sink.text)
 
 
+def has_lost_rows(broker, table):
+    return any((row.get("kind"), row.get("subject")) == ("sink_lost_rows", f"$sink/{table}")
+               for row in broker.ask_rows("problems", all=True))
+
+
 def test_the_sink_leaves_a_former_primary_on_every_route(daemon, servers, tmp_path):
     broker = daemon()
     with servers.sink_for_each_route(tmp_path, broker) as sinks:
@@ -98,12 +103,12 @@ def test_rows_that_an_asynchronous_standby_lacks_are_reported(daemon, servers, t
         servers.fail_over()
         servers.move_address()
         sinks["hosts"].start()
-        wait_until(lambda: "$sink/hosts:" in broker.problem("sink_lost_rows"),
-                   "the report of a new, idle sink", sinks["hosts"].text)
+        wait_until(lambda: has_lost_rows(broker, "hosts"), "the report of a new, idle sink",
+                   sinks["hosts"].text)
         publish(broker, 100)
         for table, sink in sinks.items():
             wait_until(lambda t=table: unacknowledged(broker, t) == 0, table, sink.text)
-            wait_until(lambda t=table: f"$sink/{t}:" in broker.problem("sink_lost_rows"), table)
+            wait_until(lambda t=table: has_lost_rows(broker, t), table)
             assert sink.text().count("has lost rows") == 1
 
 
