@@ -241,7 +241,8 @@ LIMITS = [
 @pytest.mark.parametrize("option, name, value", LIMITS, ids=[row[1] for row in LIMITS])
 def test_limits_told(daemon, version, option, name, value):
     with daemon(option).client(version) as client:
-        assert client.connect(props={"session_expiry": 100}).props[name] == value
+        expiry_s = 0 if name == "topic_alias_max" else 100  # See test_library_faults.py.
+        assert client.connect(props={"session_expiry": expiry_s}).props[name] == value
 
 
 @rule("[MQTT-3.1.2-28] no response information is sent unless requested", NEW)
