@@ -71,7 +71,8 @@ std::string_view BridgeProtocol::filter_error(std::string_view filter) const {
 
 void BridgeProtocol::unsubscribe_remote(std::vector<std::string> filters) {
   std::erase_if(filters, [this](const auto& filter) { return !filter_error(filter).empty(); });
-  for (auto& batch : in_packets(std::move(filters), std::identity(), limits_.packet_size_max))
+  auto batches = in_packets(std::move(filters), std::identity(), limits_.packet_size_max);
+  for (auto& batch : batches)
     packets_.remote.emplace_back(mqtt::Unsubscribe{free_packet_id(), {}, std::move(batch)});
 }
 
@@ -106,8 +107,9 @@ void BridgeProtocol::subscribe_remote(std::vector<mqtt::SubscribeEntry> wanted, 
 
 void BridgeProtocol::send_subscribe(std::vector<mqtt::SubscribeEntry> wanted,
                                     std::uint32_t identifier) {
-  for (auto& batch :
-       in_packets(std::move(wanted), &mqtt::SubscribeEntry::filter, limits_.packet_size_max)) {
+  auto batches =
+      in_packets(std::move(wanted), &mqtt::SubscribeEntry::filter, limits_.packet_size_max);
+  for (auto& batch : batches) {
     mqtt::Subscribe packet{free_packet_id(), {}, batch};
     if (identifier != 0) packet.properties.add(PropertyId::subscription_identifier, identifier);
     if (phase_ == Phase::comparing && keeps_retain_flag()) fetch_with_qos0(packet);
