@@ -37,7 +37,7 @@ struct LimitsConfig {
   std::uint32_t max_connections = 0;  // 0 derives it from the open-file limit and the memory.
   std::uint32_t accept_rate = 0;      // New connections per second; 0 means no limit.
   std::uint32_t max_packet_size = 2'000'000;  // The largest packet from a client, in bytes.
-  std::uint32_t max_payload_size = 0;         // Of a message or will, in bytes; 0 means no limit.
+  std::uint32_t max_payload_size = 0;         // The largest payload, in bytes; 0 means no limit.
   std::uint16_t receive_maximum = 65'535;     // Announced to clients, but enforced only for QoS 2.
   std::uint16_t max_inflight = 100;           // Unacknowledged messages sent to one client.
   std::uint32_t max_queued_messages = 100'000;        // Per session.

@@ -126,7 +126,7 @@ class DynamicSecurity {
         {"publishclientreceive", &role.receive},
         {"subscribeliteral", &role.subscribe_literal},
         {"subscribepattern", &role.subscribe_pattern}};
-    // Of two rules with the same priority, the plugin asks the earlier one first.
+    // The plugin checks rules with the same priority in the order of the file.
     std::multimap<double, const Json*> ranked;
     for (const Json& acl : list_of(json, "acls")) ranked.emplace(rank_of(acl, 0), &acl);
     for (const auto& [rank, acl] : ranked) {
