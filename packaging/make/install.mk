@@ -77,17 +77,23 @@ rpm:
 
 # Builds the container images, without a container runtime. LOAD names a command, such as docker or
 # podman, into which they are then loaded. The Debian packages that the images take libraries from are
-# downloaded again after this machine's packages have changed.
+# downloaded again after this machine's packages have changed, and so is the source of librdkafka.
 IMAGE_ARCH = $(or $(ARCH),$(shell dpkg --print-architecture 2> /dev/null))
+IMAGE_PACKAGES = $(addsuffix -$(IMAGE_ARCH),build/image/debian build/image/librdkafka)
 image:
 	@$(MAKE) LINK=static image-files
 	$(Q)$(if $(LOAD),for file in build/image/*_$(IMAGE_ARCH).tar; do $(LOAD) load < $$file; done)
 build/image/debian-%: packaging/image/download $(wildcard /var/lib/dpkg/status)
 	$(call say,APT,$@)
 	$(Q)$< $* $@ && touch $@
-image-files: $(DAEMON) $(CTL) $(KAFKA_SINK) build/image/debian-$(IMAGE_ARCH)
+build/image/librdkafka-%: packaging/image/librdkafka packaging/fetch_sources \
+                          $(wildcard /var/lib/dpkg/status) | $(SYSROOT)
+	$(call say,CC,$@)
+	$(Q)CC='$(CCACHE) $(if $(SYSROOT),$(COMPILER:g++=gcc) --sysroot=$(CURDIR)/$(SYSROOT),gcc)' \
+	  $< $* $@ && touch $@
+image-files: $(DAEMON) $(CTL) $(KAFKA_SINK) $(IMAGE_PACKAGES)
 	$(Q)$(COMPONENTS_ENVIRONMENT) SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH) \
-	  packaging/image/build $(P) $(lastword $^) build/image
+	  packaging/image/build $(P) $(IMAGE_PACKAGES) build/image
 
 # Adds the packages to a repository for apt and dnf, and signs it with the gpg key KEY.
 REPO ?= build/repo

@@ -17,7 +17,7 @@ $(B)/libshared.a: $(call objects_of,$(SHARED_SOURCES)) $(B)/shared.sources
 $(LIB) $(SINK_LIB) $(B)/libshared.a:
 	$(call say,AR,$@)
 	$(Q)rm -f $@ && $(AR) rcT $@ $(call optimised_first,$(filter %.o,$^))
-$(P)/libdebian.a: packaging/static_libs $(P)/debian.sources | $(SYSROOT)
+$(P)/libdebian.a: packaging/static_libs packaging/fetch_sources $(P)/debian.sources | $(SYSROOT)
 	$(call say,CXX,$@: $(COMPILED))
 	$(Q)CXX='$(CCACHE) $(COMPILER)' AR='$(AR)' FLAGS=$(call quote,$(call compile_flags)) \
 	  $< $@ $(COMPILED)

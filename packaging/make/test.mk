@@ -111,10 +111,10 @@ e2e: all $(TOOLS) $(if $(filter short,$(TIER)),,$(TOOLS)-all $(NODE_MODULES))
 	$(call say,RUN,tests/e2e)
 	$(Q)$(PYTEST) tests/e2e --tier=$(TIER) $(ARGS)
 
-# Tests the packages on booted machines. The tests build the packages; the slow compile and the
+# Tests the packages on booted machines. The tests build the packages; the slow compiles and the
 # download for the images are here.
 packages-test: all $(TOOLS)-ci
-	@$(MAKE) LINK=static all build/image/debian-$(IMAGE_ARCH)
+	@$(MAKE) LINK=static all $(IMAGE_PACKAGES)
 	$(call say,RUN,tests/e2e/packages)
 	$(Q)$(PYTEST) tests/e2e/packages $(ARGS)
 

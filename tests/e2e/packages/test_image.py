@@ -19,6 +19,7 @@ from support.capabilities import OTHER_USER, require
 from support.client import Client
 from support.image import Container, Image, image_file
 from support.kafka_remote import RemoteKafka
+from support.kafka_standin_session import USER as KAFKA_USER
 from support.mosquitto_conf import encoded
 from support.paths import ROOT
 from support.wait import TIMEOUT_S, wait_until
@@ -123,7 +124,8 @@ def test_a_broker_serves_as_any_user_on_a_read_only_root(images, network, tmp_pa
         client.take(b"21.5")
 
 
-def test_a_broker_recognises_the_container_for_kafka_by_its_user(images, network, tmp_path):
+def test_the_connector_is_known_by_its_user_and_logs_in_by_scram(images, network, tmp_path):
+    """Like Kafka 4, the stand-in refuses the repeated nonce of a librdkafka before 2.6.1."""
     broker = Container(images["tandemq"], network, "a", tmp_path / "mq", {
         **USERS, "TANDEMQ_LISTENER": "mqtt://0.0.0.0:1883 mqtt://127.0.0.1:1882"})
     broker.ctl("wait", "--role=primary", WAIT)
@@ -131,11 +133,16 @@ def test_a_broker_recognises_the_container_for_kafka_by_its_user(images, network
         client.publish("hall/3", b"21.5", qos=1, retain=True)
     image, etc = images["tandemq-kafka"], tmp_path / "etc"
     assert image.config["config"]["User"] == "1884:1884"
-    with RemoteKafka(network.words("a"), "plant") as kafka:
+    with RemoteKafka(network.words("a"), "plant", password="secret") as kafka:
         etc.mkdir()
         (etc / "kafka.conf").write_text(
             f"site = north\nbroker = mqtt://127.0.0.1:1882\nkafka = {kafka.address}\n"
-            "out = hall/# plant\n")
+            "kafka.settings_file = /etc/tandemq/kafka.properties\nout = hall/# plant\n")
+        properties = etc / "kafka.properties"
+        properties.write_text("security.protocol=sasl_plaintext\nsasl.mechanism=SCRAM-SHA-512\n"
+                              f"sasl.username={KAFKA_USER}\nsasl.password=secret\n")
+        properties.chmod(0o600)
+        os.chown(properties, 1884, 1884)
         etc.chmod(0o755)
         (etc / "kafka.conf").chmod(0o644)
         sink = Container(image, network, "a", tmp_path / "kafka", {}, "1884:1884",

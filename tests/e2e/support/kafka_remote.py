@@ -4,6 +4,7 @@ chart. kcat writes and reads its records from within that namespace."""
 import subprocess
 import sys
 
+from support.kafka_standin_session import USER
 from support.paths import SUPPORT
 from support.wait import TIMEOUT_S, wait_until
 
@@ -13,14 +14,18 @@ PORT = 9092  # The namespace belongs to one test.
 class RemoteKafka:
     """Runs for a `with` block. Each topic has one partition."""
 
-    def __init__(self, words, *topics, host=None):
+    def __init__(self, words, *topics, host=None, password=None):
         """`words` is the prefix that runs a command in the namespace. Without `host`, the stand-in
-        listens on loopback."""
+        listens on loopback. With `password`, the stand-in requires a SASL login as USER."""
         self.address = f"{host or '127.0.0.1'}:{PORT}"
         self.kcat = [*words, "kcat", "-q", "-b", self.address]
+        if password:
+            self.kcat += ["-Xsecurity.protocol=sasl_plaintext", "-Xsasl.mechanism=PLAIN",
+                          f"-Xsasl.username={USER}", f"-Xsasl.password={password}"]
         self.process = subprocess.Popen(
             [*words, sys.executable, "-m", "support.kafka_standin",
-             self.address if host else str(PORT), *(f"{topic}:1" for topic in topics)],
+             self.address if host else str(PORT), *(f"{topic}:1" for topic in topics),
+             *([f"--password={password}"] if password else [])],
             cwd=SUPPORT.parent, stdin=subprocess.DEVNULL)
 
     def __enter__(self):
