@@ -10,6 +10,9 @@ format:
 # that has duration_s(5) instead.
 LINTED := build/cppcheck/sources
 WITHOUT_CHRONO_LITERALS := s/\b([0-9][0-9\x27]*)(ns|us|ms|s|min|h)\b/duration_\2(\1)/g
+# cppcheck spends nine tenths of its time on headers, so the sources of a directory are checked as one
+# unit. The sources below are checked alone, because cppcheck misreads their calls in a unit.
+LINTED_ALONE := src/admin/handlers/acl.cpp src/cli/role_commands.cpp src/net/relay/relay_acceptor.cpp
 lint:
 	$(call say,LINT,clang-format)
 	$(Q)clang-format --dry-run -Werror $(FORMATTED)
@@ -18,9 +21,11 @@ lint:
 	$(Q)find src replication failover -name node_modules -prune -o -name '*.[ch]pp' -print | \
 	  xargs cp --parents -t $(LINTED)
 	$(Q)find $(LINTED) -type f | xargs sed -Ei '$(WITHOUT_CHRONO_LITERALS)'
+	$(Q)for source in $(filter-out $(LINTED_ALONE),$(LIB_SOURCES) $(MAIN_SOURCES)); do \
+	  unit=$${source%/*}; echo "#include \"$$source\"" >> $(LINTED)/$${unit//\//-}.cpp; done
 	$(Q)cd $(LINTED) && cppcheck -q -j$$(nproc) --cppcheck-build-dir=.. --std=c++20 --language=c++ \
 	  --enable=warning,performance,portability --inline-suppr --error-exitcode=1 \
-	  --suppressions-list=$(CURDIR)/tests/cppcheck.txt -Isrc -I. src replication failover
+	  --suppressions-list=$(CURDIR)/tests/cppcheck.txt -Isrc -I. *.cpp $(LINTED_ALONE)
 
 # This takes eight seconds per file, so it is not part of lint. FILES=... selects files.
 FILES = $(LIB_SOURCES) $(MAIN_SOURCES)
