@@ -36,8 +36,8 @@ def test_each_kept_option_has_a_case():
     plugins = re.findall(r"^\S*plugin\S*", re.sub(r"_opt_\w+", "_opt_*", confs), re.MULTILINE)
     shapes = runpy.run_path(ROOT / "tests/e2e/long/test_bridge_options.py")["OPTIONS"]
     bridges = re.findall(r"\w+", " ".join(shapes))
-    # Clients cannot see the first, and Debian's Mosquitto lacks the others. They have unit tests.
-    exempt = ("log_type", "bridge_session_expiry_interval", "bridge_tls_use_os_certs")
+    # Debian's Mosquitto lacks these. They have unit tests, and were compared with 2.1.2 by hand.
+    exempt = ("bridge_session_expiry_interval", "bridge_tls_use_os_certs")
     kept = {option for option, result in results().items() if result.startswith("Kept")}
     assert kept - {*CASES, *plugins, *bridges} == set(exempt)
 

@@ -57,6 +57,7 @@ TLS_12, TLS_13 = probes.cipher(ssl.TLSVersion.TLSv1_2), probes.cipher(ssl.TLSVer
 
 # A name begins with the option under test, or with "default".
 CASES = {
+    "default-log": OptionCase(OPEN + "log_dest file {dir}/log", probes.logged),
     "default-logins": OptionCase(PLAIN, probes.logins),
     "default-messages": OptionCase(OPEN, probes.odd_messages),
     "default-overlap": OptionCase(OPEN, probes.overlap, {"copies": "allow_duplicate_messages"}),
@@ -82,6 +83,7 @@ CASES = {
     "include_dir": OptionCase(OPEN + "include_dir {dir}/conf.d", probes.backlog(9)),
     "keyfile": OptionCase(TLS, probes.certificates),
     "listener": OptionCase(OPEN, probes.addresses),
+    "log_type": OptionCase(OPEN + "log_dest file {dir}/log; log_type warning", probes.logged),
     "max_connections": OptionCase(OPEN + "max_connections 2", probes.crowd),
     "max_inflight_messages": OptionCase(OPEN + "max_inflight_messages 3", probes.window, WINDOW),
     "max_keepalive": OptionCase(OPEN + "max_keepalive 90", probes.keep_alive, {"3": "is accepted"}),

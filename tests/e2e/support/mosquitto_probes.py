@@ -174,6 +174,13 @@ def statistics(setup):
     return {}
 
 
+def logged(setup):
+    assert code(setup, name="meter-7") == 0
+    with open(setup.daemon.log if setup.daemon else setup.directory / "log") as log:
+        setup.close()  # The log is complete only after the broker has stopped.
+        return {"connection": "meter-7" in log.read()}
+
+
 def logins(setup):
     return {"anonymous": code(setup), "anonymous in 3": code(setup, V311),
             "ann": code(setup, **login("ann")), "wrong": code(setup, user="ann", password=b"no"),
