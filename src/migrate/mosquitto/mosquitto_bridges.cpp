@@ -297,8 +297,13 @@ class BridgeTranslator {
 
   void add_session() {
     constexpr std::string_view kExpiry = "bridge_session_expiry_interval";
-    if (own_.is_true("cleansession")) return add_clean_session();
-    if (is_v5() && (own_.find(kExpiry) == nullptr || value(kExpiry) == "0")) {
+    const bool has_expiry = own_.find(kExpiry) != nullptr && value(kExpiry) != "0";
+    if (own_.is_true("cleansession")) {
+      if (is_v5() && has_expiry)
+        differs(kExpiry, "a clean session ends with its connection, so the interval is 0.");
+      return add_clean_session();
+    }
+    if (is_v5() && !has_expiry) {
       differs(
           "bridge_protocol_version",
           "Mosquitto's MQTT 5 session ended with each connection, so the bridge has "

@@ -200,6 +200,9 @@ class SettingsReader {
     if (type == std::end(kTypes))
       return note(Kind::left_out, place + "its value is not known; it is left out.");
     if (value == "none") note(Kind::not_needed, place + "errors are always logged.");
+    if (kMosquittoLogLevels[type->second] == "debug")
+      note(Kind::differs,
+           place + "packets and subscriptions are not logged. Use 'tandemqctl trace start'.");
     settings_.log_level = std::max(settings_.log_level, type->second);
   }
 

@@ -137,6 +137,7 @@ TEST_CASE("the other site keeps messages only if it kept them for Mosquitto") {
   }
   CHECK(gives(v5 + expiry + "10", "resume = true\nsession_expiry_s = 60"));
   CHECK(says(v5 + expiry + "10", "nearest possible"));
+  CHECK(says(v5 + expiry + "3600\ncleansession true", "the interval is 0"));
   CHECK(lacks(expiry + "100", "session_expiry_s"));  // Mosquitto ignores it in MQTT 3.1.1.
   CHECK(says("cleansession true", "Mosquitto dropped them"));
   CHECK(says("local_cleansession true", "Mosquitto dropped them"));

@@ -163,6 +163,7 @@ TEST_CASE("the log is written as far as any of the types asks") {
   CHECK(config_of("log_type all\n").log_level == "debug");
   CHECK_FALSE(sets(translated(""), "log.level"));
   CHECK(has_note(translated("log_type none\n"), "m.conf:1: log_type", "errors"));
+  CHECK(has_note(translated("log_type all\n"), "m.conf:1: log_type", "tandemqctl trace"));
   CHECK(has_note(translated("log_type loud\n"), "m.conf:1: log_type", "not known"));
 }
 
