@@ -13,7 +13,7 @@ import tempfile
 from support import admin_socket
 from support.capabilities import require
 from support.netns import GATEWAY
-from support.packages import built_package
+from support.packages import built_package, uncompressed
 from support.paths import ROOT
 from support.wait import wait_until
 
@@ -218,7 +218,7 @@ class Machine:
 
     def install(self, package=None):
         """The package of this tree, or another one. Without a terminal, as a timer does it."""
-        self.copy(package or built_package(), "/tmp/tandemq.deb")
+        self.copy(package or uncompressed(built_package()), "/tmp/tandemq.deb")
         return self.run("sh", "-c", "apt-get install --yes /tmp/tandemq.deb 2>&1")
 
     def unit(self, *names, of="tandemq"):

@@ -4,8 +4,10 @@
 and tests use copies that were taken before the next one could begin.
 """
 
+import atexit
 import contextlib
 import fcntl
+import functools
 import os
 import pathlib
 import shutil
@@ -19,6 +21,12 @@ PACKAGES = ("tandemq", "tandemq-kafka", "tandemq-sink-postgresql")
 COPIES = ROOT / "build/test-packages"
 FIRST_RELEASE = "b985cefe"  # The commit of version 1.0.0.
 RUN_ID = os.environ.get("PYTEST_XDIST_TESTRUNUID") or uuid.uuid4().hex  # The same in all workers.
+UNCOMPRESS = """
+ar x "$0" debian-binary
+dpkg-deb --ctrl-tarfile "$0" > control.tar
+dpkg-deb --fsys-tarfile "$0" > data.tar
+ar rc "$1" debian-binary control.tar data.tar
+"""
 
 
 @contextlib.contextmanager
@@ -66,6 +74,17 @@ def built_package(name="tandemq"):
                 (COPIES / "new").rename(copies)
     [package] = copies.glob(f"{name}_*.deb")
     return package
+
+
+@functools.cache
+def uncompressed(package):
+    """Returns a copy of a package whose files are not compressed. Undoing xz costs more CPU time
+    than booting a machine, and a run installs the same package on a hundred machines."""
+    directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-deb-"))
+    atexit.register(shutil.rmtree, directory, ignore_errors=True)
+    subprocess.run(["sh", "-euc", UNCOMPRESS, package.resolve(), package.name], cwd=directory,
+                   check=True)
+    return directory / package.name
 
 
 def previous_package():

@@ -33,7 +33,7 @@ from support.etcd import Etcd
 from support.frozen_disk import Disk
 from support.machine import Machine
 from support.netns import CLIENTS, GATEWAY, MQTT_PORT, VIP, Network, address
-from support.packages import built_package
+from support.packages import built_package, uncompressed
 from support.pairing import DATA, SETTINGS, pair_up
 from support.scale import scaled
 from support.sensor import FAILURES, RESPONSE_S, Sensor
@@ -183,7 +183,7 @@ class Plant:
         Node a runs `pair create`, and hands over if `primary` is b. `settings` are lines for
         90-local.conf on both nodes. `witness` is True for a built-in one, or "etcd". `rate` is in
         messages a second."""
-        package = package or built_package()
+        package = package or uncompressed(built_package())
         self._lay_cables(cards, ipv6)
         self.set_router(router)
         if witness == "etcd":
