@@ -13,6 +13,8 @@ WITHOUT_CHRONO_LITERALS := s/\b([0-9][0-9\x27]*)(ns|us|ms|s|min|h)\b/duration_\2
 # cppcheck spends nine tenths of its time on headers, so the sources of a directory are checked as one
 # unit. The sources below are checked alone, because cppcheck misreads their calls in a unit.
 LINTED_ALONE := src/admin/handlers/acl.cpp src/cli/role_commands.cpp src/net/relay/relay_acceptor.cpp
+# jemalloc with huge pages saves a third of cppcheck's time.
+WITH_JEMALLOC := LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always
 lint:
 	$(call say,LINT,clang-format)
 	$(Q)clang-format --dry-run -Werror $(FORMATTED)
@@ -23,7 +25,8 @@ lint:
 	$(Q)find $(LINTED) -type f | xargs sed -Ei '$(WITHOUT_CHRONO_LITERALS)'
 	$(Q)for source in $(filter-out $(LINTED_ALONE),$(LIB_SOURCES) $(MAIN_SOURCES)); do \
 	  unit=$${source%/*}; echo "#include \"$$source\"" >> $(LINTED)/$${unit//\//-}.cpp; done
-	$(Q)cd $(LINTED) && cppcheck -q -j$$(nproc) --cppcheck-build-dir=.. --std=c++20 --language=c++ \
+	$(Q)cd $(LINTED) && $(WITH_JEMALLOC) \
+	  cppcheck -q -j$$(nproc) --cppcheck-build-dir=.. --std=c++20 --language=c++ \
 	  --enable=warning,performance,portability --inline-suppr --error-exitcode=1 \
 	  --suppressions-list=$(CURDIR)/tests/cppcheck.txt -Isrc -I. *.cpp $(LINTED_ALONE)
 
