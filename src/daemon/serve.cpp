@@ -207,7 +207,7 @@ int serve(const Arguments& arguments) {
     }
     if (const auto noted = record_membership(config); !noted) return fail(noted.error());
     auto node = std::make_unique<Node>(configuration, admin_socket, relay.get(), *data, counts,
-                                       alerts, *crash, log);
+                                       alerts, *crash, timeline, log);
     if (const auto started = node->start(exit_at); !started) return fail(started.error());
     if (signals->stop_requested(exit_at)) node->stop();  // It has arrived while the data were read.
     again = node->run();

@@ -56,7 +56,7 @@ LoginMemory make_login_memory(const std::string& secret_file) {
 
 Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data& data,
            failover::RoleCounts& counts, AlertService& alerts, CrashRecord& crash,
-           std::shared_ptr<Logger> log)
+           timeline::Service& timeline, std::shared_ptr<Logger> log)
     : settings_(configuration.in_force.settings),
       config_(settings_.config),
       log_(std::move(log)),
@@ -69,6 +69,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay
       role_counts_(counts),
       alerts_(alerts),
       crash_(crash),
+      timeline_(timeline),
       certificates_(configuration.in_force.certificates),
       relay_(relay),
       incarnation_(Entropy().take_number()),

@@ -36,6 +36,7 @@
 #include "pair/node_status.hpp"
 #include "pair/pair_service.hpp"
 #include "replication/node_file.hpp"
+#include "timeline/service.hpp"
 
 #include <chrono>
 #include <functional>
@@ -58,7 +59,7 @@ class Node {
   // `relay` is null without failover.relay.
   Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data& data,
        failover::RoleCounts& counts, AlertService& alerts, CrashRecord& crash,
-       std::shared_ptr<Logger> log);
+       timeline::Service& timeline, std::shared_ptr<Logger> log);
   ~Node();
 
   // Starts as the primary if there is no peer, and otherwise as a standby. The error is for the
@@ -155,6 +156,7 @@ class Node {
   failover::RoleCounts& role_counts_;
   AlertService& alerts_;
   CrashRecord& crash_;
+  timeline::Service& timeline_;
   bool has_reported_lead_ = false;  // Whether alerts_ has learnt why this node leads.
   Certificates& certificates_;
   Relay* const relay_;

@@ -82,7 +82,7 @@ void Node::make_admin(AdminSocket& admin_socket) {
   methods.config_sources = [this] { return config_service_.sources(); };
   admin_.emplace(
       AdminParts{io_, clock_, config_, certificates_, data_, archiver_.get(), history_, runner_,
-                 server_->bridges(), pair_.get(), alerts_, log_, std::move(methods)},
+                 server_->bridges(), pair_.get(), alerts_, timeline_, log_, std::move(methods)},
       admin_socket);
 }
 

@@ -32,6 +32,7 @@ Result<void> check_value(const CommandArgument& argument, const Json& value) {
   switch (argument.type) {
     case ArgumentType::text:
     case ArgumentType::path:
+    case ArgumentType::time:
       return check_text(argument, value);
     case ArgumentType::boolean:
       if (!value.is_boolean()) return failure(quote(argument.name) + " must be true or false.");

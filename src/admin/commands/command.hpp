@@ -29,6 +29,7 @@ struct CommandArgument {
     number,
     boolean,
     path,  // Text that tandemqctl makes absolute, because the broker runs in another directory.
+    time,  // Text for parse_moment(), which tandemqctl interprets in its own time zone.
   };
 
   std::string_view name;  // The JSON key. The command line has '-' for '_'.

@@ -54,6 +54,9 @@ consteval CommandArgument text(std::string_view name, std::string_view descripti
 consteval CommandArgument path(std::string_view name, std::string_view description) {
   return {name, Kind::option, Type::path, false, 0, {}, description};
 }
+consteval CommandArgument moment(std::string_view name, std::string_view description) {
+  return {name, Kind::option, Type::time, false, 0, {}, description};
+}
 consteval CommandArgument number(std::string_view name, std::uint32_t max,
                                  std::string_view description) {
   return {name, Kind::option, Type::number, false, max, {}, description};
@@ -96,6 +99,10 @@ consteval CommandArgument secret(CommandArgument argument) {
 // ---- Arguments that several subjects share.
 inline constexpr CommandArgument kLimit =
     number("limit", UINT32_MAX, "The maximum number of rows.");
+// See period_of() in admin/handlers/timeline_query.hpp.
+inline constexpr CommandArgument kSince =
+    moment("since", "The start, in local time: 03:10, '2027-01-01 03:10', yesterday or 2h (ago).");
+inline constexpr CommandArgument kUntil = moment("until", "The end, in the same forms as --since.");
 inline constexpr CommandArgument kConfigFile =
     path("config", "Read the settings from this file instead of a running broker.");
 // The next three belong to each command that makes a version of the configuration.

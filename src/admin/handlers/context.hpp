@@ -21,6 +21,7 @@
 #include "net/tls/certificates.hpp"
 #include "pair/node_status.hpp"
 #include "pair/pair_service.hpp"
+#include "timeline/service.hpp"
 
 #include <functional>
 #include <memory>
@@ -44,6 +45,7 @@ struct NodeMethods {
   std::function<void(bool force, Done<std::vector<std::string>>)> reload;
   std::function<void(ConfigCall, Done<std::vector<Json>>)> configure;
   std::function<ConfigSources()> config_sources;
+  std::function<void()> drain_recorder;
 };
 
 // The parts that Node owns.
@@ -59,6 +61,7 @@ struct AdminParts {
   Bridges& bridges;   // Any thread may call status() and on_pause_changed().
   PairService* pair;  // Null if there is no peer.
   AlertService& alerts;
+  timeline::Service& timeline_service;  // Any thread, but see read_timeline().
   std::shared_ptr<Logger> log;  // Any thread.
   NodeMethods node;
 };
