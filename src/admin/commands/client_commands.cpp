@@ -10,8 +10,8 @@ constexpr std::string_view kClientOrders[] = {"queued",   "published",     "deli
 constexpr std::string_view kQueueOrders[] = {"queued",       "bytes",   "full",    "grows",
                                              "queued_bytes", "percent", "per_hour"};
 constexpr std::string_view kDeviceStates[] = {"connected", "offline"};
-constexpr std::string_view kDeviceOrders[] = {"last_seen_at", "since_at", "queued",
-                                              "subscriptions"};
+constexpr std::string_view kDeviceOrders[] = {"client",   "user",   "last_seen_at",
+                                              "since_at", "queued", "subscriptions"};
 constexpr std::string_view kSubjects[] = {"client", "topic", "address"};
 
 constexpr CommandArgument kUserFilter = text("user", "Only clients of this user.");
@@ -50,9 +50,10 @@ constexpr Command kClientCommands[] = {
                    one_of(kDeviceStates, text("state", "Only connected or offline clients.")),
                    one_of(kDeviceOrders,
                           text("sort",
-                               "Sort by last_seen_at, since_at, queued or subscriptions, largest "
-                               "first. This lists 20 clients unless --limit is given.")),
-                   kLimit},
+                               "Sort by client or user, or by last_seen_at, since_at, queued or "
+                               "subscriptions, largest first. This lists 20 clients unless "
+                               "--limit is given, and at most 10,000.")),
+                   flag("reverse", "Reverse the order of --sort."), kLimit},
      .columns = {{"client", "CLIENT"},
                  {"state", "STATE"},
                  {"user", "USER", Show::text, 1},

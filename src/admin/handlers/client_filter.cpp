@@ -1,10 +1,12 @@
 #include "admin/handlers/client_filter.hpp"
 
 #include "base/format.hpp"
+#include "base/text.hpp"
 #include "diagnostics/problem_watch.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 namespace tandemq {
@@ -79,18 +81,29 @@ bool ClientFilter::accepts(const BrokerContext& context, const SessionReport& se
 
 void TopRows::add(Json row) {
   constexpr std::size_t kSpare = 1'000;
-  rows_.push_back(std::move(row));
+  KeyedRow& added = rows_.emplace_back();
+  const Json value = row.value(column_, Json());
+  if (value.is_string()) added.name = to_lower(value.get<std::string>());
+  if (value.is_number()) added.number = value.get<std::uint64_t>();
+  added.has_column = !value.is_null();
+  added.row = std::move(row);
   if (rows_.size() >= rows_max_ + kSpare) cut();
 }
 
 std::vector<Json> TopRows::take() {
   cut();
-  return std::exchange(rows_, {});
+  std::vector<Json> rows;
+  for (KeyedRow& kept : rows_) rows.push_back(std::move(kept.row));
+  rows_.clear();
+  return rows;
 }
 
 void TopRows::cut() {
-  std::stable_sort(rows_.begin(), rows_.end(), [this](const Json& a, const Json& b) {
-    return a.value(column_, std::uint64_t{0}) > b.value(column_, std::uint64_t{0});
+  std::stable_sort(rows_.begin(), rows_.end(), [this](const KeyedRow& a, const KeyedRow& b) {
+    if (a.has_column != b.has_column) return a.has_column;
+    if (a.number != b.number) return is_reversed_ ? a.number < b.number : a.number > b.number;
+    const int order = ::strverscmp(a.name.c_str(), b.name.c_str());
+    return is_reversed_ ? order > 0 : order < 0;
   });
   if (rows_.size() > rows_max_) rows_.resize(rows_max_);
 }

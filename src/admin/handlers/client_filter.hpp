@@ -9,6 +9,7 @@
 #include "diagnostics/inspect.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,21 +35,30 @@ struct ClientFilter {
                              Instant now) const;
 };
 
-// Keeps the rows with the largest values in one column, largest first.
+// Keeps the first rows in the order of one column. The largest number comes first. Names ascend,
+// without regard to case, and with "press-9" before "press-10". Rows without the column come last.
 class TopRows {
  public:
-  TopRows(std::string column, std::size_t rows_max)
-      : column_(std::move(column)), rows_max_(rows_max) {}
+  TopRows(std::string column, std::size_t rows_max, bool is_reversed = false)
+      : column_(std::move(column)), rows_max_(rows_max), is_reversed_(is_reversed) {}
 
   void add(Json row);
   [[nodiscard]] std::vector<Json> take();
 
  private:
+  struct KeyedRow {
+    std::string name;  // The column in lower case, if it is text.
+    std::uint64_t number = 0;
+    bool has_column = false;
+    Json row;
+  };
+
   void cut();
 
   std::string column_;
   std::size_t rows_max_;
-  std::vector<Json> rows_;
+  bool is_reversed_;
+  std::vector<KeyedRow> rows_;
 };
 
 }  // namespace tandemq

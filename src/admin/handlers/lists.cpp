@@ -142,8 +142,8 @@ std::string key_of_heading(const std::string& word) {
   return word;
 }
 
-// Returns the top rows, largest first, if the arguments or `default_column` name a column to sort
-// by. Otherwise returns `source` itself.
+// Returns the first rows in order, if the arguments or `default_column` name a column to sort by.
+// Otherwise returns `source` itself.
 RowSource in_order(RowSource source, const Json& arguments, const std::string& default_column) {
   constexpr std::uint64_t kDefaultTopCount = 20;
   constexpr std::uint64_t kTopMax = 10'000;
@@ -151,7 +151,8 @@ RowSource in_order(RowSource source, const Json& arguments, const std::string& d
   if (column.empty() && !arguments.contains("top")) return source;
   const std::uint64_t rows_max = arguments.value("top", arguments.value("limit", kDefaultTopCount));
   const auto top =
-      std::make_shared<TopRows>(column.empty() ? "queued" : column, std::min(rows_max, kTopMax));
+      std::make_shared<TopRows>(column.empty() ? "queued" : column, std::min(rows_max, kTopMax),
+                                arguments.value("reverse", false));
   // Reads one page per call, so that the walk ends when the caller has gone.
   return [source = std::move(source), top](std::vector<Json>& rows) {
     std::vector<Json> page;
@@ -249,6 +250,8 @@ Result<RowSource> list_devices(const AdminContext& admin, const Json& arguments)
            (search.empty() || has_text(device.client_id, search) ||
             has_text(device.user_name, search) || has_text(device.address, search));
   };
+  if (arguments.value("reverse", false) && !arguments.contains("sort"))
+    return failure("--reverse needs --sort.");
   const std::uint64_t limit = arguments.contains("sort") ? UINT64_MAX : limit_of(arguments);
   return in_order(pages<DeviceCursor>(admin.runner, limit, &tandemq::list_devices, keeps),
                   arguments, "");

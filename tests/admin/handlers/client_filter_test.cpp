@@ -62,4 +62,23 @@ TEST_CASE("the largest rows are kept, and the largest is first") {
   CHECK(top[2]["queued"] == 4'997);
 }
 
+TEST_CASE("names are sorted over all rows in either direction, and rows without one come last") {
+  for (const bool is_reversed : {false, true}) {
+    TopRows rows("user", 11, is_reversed);
+    rows.add(Json::object());
+    for (int i = 0; i < 5'000; ++i) {
+      const int number = i * 7 % 5'000;
+      const std::string prefix = number % 2 == 0 ? "press-" : "Press-";
+      rows.add(Json{{"user", prefix + std::to_string(number)}, {"number", number}});
+    }
+    const std::vector<Json> first = rows.take();
+    REQUIRE(first.size() == 11);
+    int expected = is_reversed ? 4'999 : 0;
+    for (const Json& row : first) {
+      CHECK(row.value("number", -1) == expected);
+      expected += is_reversed ? -1 : 1;
+    }
+  }
+}
+
 }  // namespace tandemq

@@ -76,3 +76,5 @@ def test_devices_are_listed_once_with_the_reason_why_they_left(daemon):
         (found,) = one.ask_rows("devices list", search="VISIT")
         assert found["reason"] == "It disconnected normally"
         assert len(one.ask_rows("devices list", limit=2)) == 2
+        last = one.ask_rows("devices list", sort="client", reverse=True, limit=2)
+        assert [row["client"] for row in last] == ["visitor", "here"]
