@@ -8,6 +8,7 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "base/wire.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -39,6 +40,8 @@ enum class Kind : std::uint8_t {
 
 std::string_view name(Kind kind);
 std::optional<Kind> kind_of(std::string_view name);
+// Returns whether the subject of this kind is a client id.
+bool is_about_client(Kind kind);
 
 struct Entry {
   Instant at{};    // Wall time, except in a Recorder.
@@ -54,6 +57,22 @@ struct Entry {
   bool operator==(const Entry&) const = default;
 };
 
+inline constexpr std::size_t kEntryTextMax = 2'048;   // Bytes.
+inline constexpr std::size_t kEntryDataMax = 16'384;  // Bytes.
+
+// Cuts the text to kEntryTextMax and the names to an excerpt(). Clears data above kEntryDataMax.
+void shorten(Entry& entry);
+// Returns the time of the entry's last event.
+Instant end_of(const Entry& entry);
+
+// Encodes an entry for the disk and the peer. Later versions may append fields.
+std::string encode_entry(const Entry& entry);
+// Returns nothing if the bytes are malformed, or if this version does not know the kind.
+std::optional<Entry> decode_entry(ByteView bytes);
+// A time is encoded as a varint, and limited to the years 1970 to 9999.
+void write_time(Writer& writer, Instant time);
+Instant read_time(Reader& reader);
+
 // An entry matches if it meets all conditions. A sum matches if its period overlaps the query's.
 struct Query {
   Instant since{};  // Wall time; both ends are included.
@@ -64,6 +83,9 @@ struct Query {
   std::optional<std::string> code{};
   std::size_t limit = 1'000;  // The newest matches are returned.
 };
+
+bool is_selected(Kind kind, const Query& query);
+bool is_selected(const Entry& entry, const Query& query);
 
 struct Page {
   std::vector<Entry> entries;  // Oldest first.

@@ -5,6 +5,7 @@
 #include "broker/telemetry/connection_history.hpp"
 #include "broker/telemetry/problems.hpp"
 #include "broker/telemetry/samples.hpp"
+#include "timeline/recorder.hpp"
 
 namespace tandemq {
 
@@ -12,6 +13,7 @@ struct ClientNotes {
   Problems problems;
   ConnectionHistory connections;
   Samples samples;
+  timeline::Recorder recorder;
 };
 
 }  // namespace tandemq
