@@ -20,6 +20,7 @@ struct Alert {
     problem,
     resolved,
     test,
+    outage,  // No node has served clients for a while, and one does again.
   };
 
   Event event = Event::test;
@@ -30,8 +31,8 @@ struct Alert {
   Instant at{};
 };
 
-inline constexpr std::array<std::string_view, 5> kAlertEventNames = {"failover", "whole", "problem",
-                                                                     "resolved", "test"};
+inline constexpr std::array<std::string_view, 6> kAlertEventNames = {
+    "failover", "whole", "problem", "resolved", "test", "outage"};
 
 // The content of one mail and one call of the webhook.
 struct AlertMessage {

@@ -111,6 +111,8 @@ std::string title_of(const Alert& alert) {
   switch (alert.event) {
     case Alert::Event::failover:
       return fmt::format("Failover: node {} has taken over", subject);
+    case Alert::Event::outage:
+      return fmt::format("Outage: node {} serves clients again", subject);
     case Alert::Event::whole:
       return "The pair is whole again";
     case Alert::Event::problem:

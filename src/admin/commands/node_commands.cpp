@@ -150,20 +150,28 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "events",
      .group = Group::monitoring,
-     .description = "Lists this node's recent role changes and their reasons, newest last. The "
-                    "list survives restarts.",
+     .description =
+         "Shows what happened on both nodes, newest last. By default it lists role changes, "
+         "outages, problems, alerts and changes of the configuration. With --client or --topic, it "
+         "also lists connections, denials and drops. It works on either node, even without a "
+         "primary, and the list survives restarts.",
      .effect = Effect::reads,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {number("limit", UINT32_MAX,
-                          "Show this many of the newest rows (default: 20). Short form: -n N.")},
+     .arguments = {kSince, kUntil, text("client", "Only events of this client id."),
+                   text("topic", "Only events whose topic matches this filter."),
+                   text("kind",
+                        "Only these kinds, separated by commas: role, outage, problem, resolved, "
+                        "alert, change, connected, disconnected, refused, denied, dropped, "
+                        "missing, or all."),
+                   number("limit", UINT32_MAX,
+                          "Show this many of the newest rows (default: 50, or 1,000 with any "
+                          "other option). Short form: -n N.")},
      .columns = {{"at", "TIME", Show::time},
-                 {"term", "TERM", Show::text, 3},
-                 {"from", "FROM", Show::text, 2},
-                 {"to", "TO"},
-                 {"event", "EVENT"},
-                 {"downtime_ms", "DOWNTIME MS", Show::count, 1},
-                 {"reason", "REASON"}}},
+                 {"node", "NODE", Show::text, 2},
+                 {"kind", "KIND"},
+                 {"subject", "SUBJECT"},
+                 {"summary", "WHAT HAPPENED"}}},
 
     {.name = "history",
      .group = Group::monitoring,

@@ -37,7 +37,8 @@ Failover:
     clients_known?: integer The number of the primary's clients that this standby knows.
   last_takeover?: object The last takeover by this node.
     at
-    downtime_ms: ms The time from the last contact with the peer to the first accepted client.
+    downtime_ms: ms How long no node served clients.
+    text: text The length, and how many clients are back, for people.
   waiting_for?: text What this node needs before it can continue.
   verdict: Verdict Whether the standby would serve.
   unreachable?: text Why clients cannot reach this primary.
@@ -244,12 +245,29 @@ problems: object | Note
   text: text The finding and the remedy in one text.
 
 events:
-  at, term
-  from: text The previous state of the failover rules.
-  event: text The event that changed the state.
-  to: text The new state.
-  reason: text The reason, for people.
-  downtime_ms?: ms For a takeover: how long no node served clients.
+  at
+  kind: text The kind of event, as in the argument.
+  node: text The node that recorded the event.
+  subject: text The node, client or person concerned; empty in the sum of a flood.
+  topic: text The topic, or an empty text.
+  code: text A stable word for the event or its cause.
+  text: text The details, for people.
+  summary: text The text, together with the topic, the count and any omission.
+  count: integer The number of similar events that the row stands for.
+  last_at?: time The time of the last of these events.
+  has_more?: boolean In the first row: the limit has left out older events.
+  complete_since?: time In the first row: older events of the period are not on record.
+  term?
+  from?: text For a role change: the previous state of the failover rules.
+  event?: text For a role change: the event that changed the state.
+  to?: text For a role change: the new state.
+  reason?: text For a role change: the reason according to the failover rules.
+  downtime_ms?: ms For an outage, which begins at `at`: how long no node served clients.
+  accuracy?: text How to read downtime_ms: measured, about, at least or at most.
+  clients_before?: integer The number of clients that were connected before the outage.
+  clients_back?: integer The number of those clients that have returned.
+  clients_back_ms?: ms The time from the start of the outage to the last return.
+  set_aside?: integer The number of acknowledged messages that are set aside.
 
 history:
   at: time The time of the sample.

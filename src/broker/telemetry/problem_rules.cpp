@@ -85,6 +85,9 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::unclean_start, "unclean_start", 1, 10s, 10s, "Has started after a crash: {detail}.",
      "Look for the cause in the logs of that machine. This problem ends after an hour, or when you "
      "restart the node."},
+    {Kind::clients_missing, "clients_missing", 1, 10s, 10s, "Not back after an outage: {detail}.",
+     "'tandemqctl events --kind missing' names them. Check that they reconnect by themselves, and "
+     "can reach either node. If one is gone for good, run 'tandemqctl clients kick' with its id."},
     {Kind::archive_stalled, "archive_stalled", 1, 10s, 10s, "Its log cannot be archived: {detail}.",
      "Repair store.archive_dir; the node then continues by itself. Until then the log grows, and a "
      "restore cannot reach the present."},

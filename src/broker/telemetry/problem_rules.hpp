@@ -36,6 +36,7 @@ enum class ProblemKind : std::uint8_t {
   deleted_user,           // A node whose diverged data delete a user that still exists.
   possible_loss,          // The primary, after a crash of all machines that had unsynced records.
   unclean_start,          // A node whose previous process did not stop in order.
+  clients_missing,        // Always "clients": those that have not returned after an outage.
   archive_stalled,        // A node.
   audit_failed,           // A node.
   no_backup,              // A node whose scheduled backup has failed or is overdue.
