@@ -17,7 +17,7 @@ constexpr std::array kLibraries = {
     Library{"boost/program_options", "src/config/"},
     Library{"boost/intrusive", "src/"},
     Library{"rocksdb/", "src/store/rocks_store"},
-    Library{"sqlite3", "src/migrate/mosquitto/mosquitto_sqlite"},
+    Library{"sqlite3", "src/os/sqlite"},
     Library{"librdkafka/", "src/sink/kafka/rdkafka_"},
     Library{"curl/", "src/alert/alert_delivery"},
     Library{"fmt/core.h", "src/base/fmt"},

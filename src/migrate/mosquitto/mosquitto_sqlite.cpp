@@ -3,6 +3,7 @@
 #include "base/json.hpp"
 #include "base/text.hpp"
 #include "migrate/line_fields.hpp"
+#include "os/sqlite.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -12,8 +13,6 @@
 #include <string_view>
 #include <system_error>
 #include <utility>
-
-#include <sqlite3.h>
 
 namespace tandemq {
 namespace {
@@ -58,61 +57,21 @@ std::string encoded(const mqtt::Properties& properties) {
   return bytes;
 }
 
-// The rows of one query. The bytes of a column are valid until the next row.
-class Rows {
- public:
-  Rows(sqlite3* database, const char* query) : database_(database) {
-    result_ = sqlite3_prepare_v2(database, query, -1, &statement_, nullptr);
-  }
-  ~Rows() { sqlite3_finalize(statement_); }
-  Rows(const Rows&) = delete;
-  Rows& operator=(const Rows&) = delete;
-
-  bool next() {
-    if (result_ == SQLITE_OK || result_ == SQLITE_ROW) result_ = sqlite3_step(statement_);
-    return result_ == SQLITE_ROW;
-  }
-  [[nodiscard]] Result<void> end() const {
-    if (result_ == SQLITE_DONE) return {};
-    return failure("SQLite reports: {}.", sqlite3_errmsg(database_));
-  }
-  template <class Number>
-  [[nodiscard]] Number number(int column) const {
-    return static_cast<Number>(sqlite3_column_int64(statement_, column));
-  }
-  [[nodiscard]] ByteView bytes(int column) const {
-    const void* data = sqlite3_column_blob(statement_, column);
-    const int size = sqlite3_column_bytes(statement_, column);
-    return data == nullptr
-               ? ByteView()
-               : ByteView(static_cast<const char*>(data), static_cast<std::size_t>(size));
-  }
-  [[nodiscard]] bool is_number(int column) const {
-    const int type = sqlite3_column_type(statement_, column);
-    return type == SQLITE_INTEGER || type == SQLITE_FLOAT;
-  }
-
- private:
-  sqlite3* database_;
-  sqlite3_stmt* statement_ = nullptr;
-  int result_ = SQLITE_OK;
-};
-
 class SqliteReader {
  public:
-  SqliteReader(sqlite3* database, const MosquittoDbOptions& options)
+  SqliteReader(Sqlite& database, const MosquittoDbOptions& options)
       : database_(database), lines_(options) {}
 
   Result<std::vector<std::string>> read(bool is_clean_shutdown, const MosquittoSinks& sinks) {
     // A transaction gives all queries one snapshot, even if the database is in use.
-    Result<void> done = run("BEGIN");
-    if (done) done = read_messages();
-    if (done) done = read_clients();
-    if (done) done = read_subscriptions();
-    if (done) done = read_deliveries();
-    if (done) done = read_retained();
-    if (done && has_wills()) done = read_wills(is_clean_shutdown);
-    if (!done) return tl::unexpected(std::move(done.error()));
+    database_.run("BEGIN");
+    read_messages();
+    read_clients();
+    read_subscriptions();
+    read_deliveries();
+    read_retained();
+    if (has_wills()) read_wills(is_clean_shutdown);
+    if (!database_.status()) return failure(database_.status().error().text);
     return lines_.finish(sinks);
   }
 
@@ -126,16 +85,11 @@ class SqliteReader {
     return std::move(properties).value_or(mqtt::Properties());
   }
 
-  Result<void> run(const char* statement) {
-    Rows rows(database_, statement);
-    rows.next();
-    return rows.end();
-  }
-
-  Result<void> read_messages() {
-    Rows rows(database_,
-              "SELECT store_id, expiry_time, qos, retain, source_id, topic, payload, properties "
-              "FROM base_msgs");
+  void read_messages() {
+    SqliteRows rows(
+        database_,
+        "SELECT store_id, expiry_time, qos, retain, source_id, topic, payload, properties "
+        "FROM base_msgs");
     while (rows.next()) {
       MosquittoMessage message;
       message.id = rows.number<std::uint64_t>(0);
@@ -154,13 +108,12 @@ class SqliteReader {
             message.topic);
       lines_.add(message);
     }
-    return rows.end();
   }
 
-  Result<void> read_clients() {
-    Rows rows(database_,
-              "SELECT client_id, username, session_expiry_interval, session_expiry_time "
-              "FROM clients");
+  void read_clients() {
+    SqliteRows rows(database_,
+                    "SELECT client_id, username, session_expiry_interval, session_expiry_time "
+                    "FROM clients");
     while (rows.next()) {
       MosquittoClient client;
       client.client = rows.bytes(0);
@@ -169,13 +122,12 @@ class SqliteReader {
       client.expires_at_s = rows.number<std::int64_t>(3);
       lines_.add(client);
     }
-    return rows.end();
   }
 
-  Result<void> read_subscriptions() {
-    Rows rows(database_,
-              "SELECT client_id, topic, subscription_options, subscription_identifier "
-              "FROM subscriptions");
+  void read_subscriptions() {
+    SqliteRows rows(database_,
+                    "SELECT client_id, topic, subscription_options, subscription_identifier "
+                    "FROM subscriptions");
     while (rows.next()) {
       MosquittoSubscription subscription;
       subscription.client = rows.bytes(0);
@@ -185,13 +137,12 @@ class SqliteReader {
       subscription.identifier = rows.number<std::uint32_t>(3);
       lines_.add(subscription);
     }
-    return rows.end();
   }
 
-  Result<void> read_deliveries() {
-    Rows rows(database_,
-              "SELECT client_id, store_id, mid, qos, state, retain, direction, "
-              "subscription_identifier FROM client_msgs ORDER BY rowid");
+  void read_deliveries() {
+    SqliteRows rows(database_,
+                    "SELECT client_id, store_id, mid, qos, state, retain, direction, "
+                    "subscription_identifier FROM client_msgs ORDER BY rowid");
     while (rows.next()) {
       MosquittoDelivery delivery;
       delivery.client = rows.bytes(0);
@@ -211,27 +162,27 @@ class SqliteReader {
       delivery.properties = bytes;
       lines_.add(delivery);
     }
-    return rows.end();
   }
 
-  Result<void> read_retained() {
-    Rows rows(database_, "SELECT store_id FROM retains");
+  void read_retained() {
+    SqliteRows rows(database_, "SELECT store_id FROM retains");
     while (rows.next()) lines_.add(MosquittoRetained{rows.number<std::uint64_t>(0)});
-    return rows.end();
   }
 
   // Version 1.0 of the schema has no table of wills.
   bool has_wills() {
-    return Rows(database_, "SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = 'wills'")
+    return SqliteRows(database_,
+                      "SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = 'wills'")
         .next();
   }
 
   // A connected client leaves a will only after a crash. A clean shutdown also publishes the
   // delayed wills, but leaves them in the table, so they are skipped.
-  Result<void> read_wills(bool is_clean_shutdown) {
-    Rows rows(database_,
-              "SELECT client_id, username, will_delay_interval, will_delay_time, topic, payload, "
-              "wills.qos, wills.retain, properties FROM wills JOIN clients USING (client_id)");
+  void read_wills(bool is_clean_shutdown) {
+    SqliteRows rows(
+        database_,
+        "SELECT client_id, username, will_delay_interval, will_delay_time, topic, payload, "
+        "wills.qos, wills.retain, properties FROM wills JOIN clients USING (client_id)");
     while (rows.next()) {
       const auto due_s = rows.number<std::int64_t>(3);
       if (due_s > 0 && is_clean_shutdown) continue;
@@ -256,10 +207,9 @@ class SqliteReader {
       if (due_s > 0) line.at = Instant{0} + Seconds(due_s);
       lines_.add(std::move(line));
     }
-    return rows.end();
   }
 
-  sqlite3* database_;
+  Sqlite& database_;
   MosquittoLines lines_;
   std::deque<std::string> kept_;  // The bytes that the messages point to.
 };
@@ -273,14 +223,8 @@ Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
   std::error_code none;
   const auto wal_size = std::filesystem::file_size(path + "-wal", none);
   const bool is_clean_shutdown = none || wal_size == 0;
-  sqlite3* opened = nullptr;
-  const int result = sqlite3_open_v2(path.c_str(), &opened, SQLITE_OPEN_READONLY, nullptr);
-  const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> database(opened, &sqlite3_close);
-  if (result != SQLITE_OK) return failure("SQLite cannot open it: {}.", sqlite3_errstr(result));
-  // The schema comes from the file, and a view in place of a table could run an endless query.
-  for (const int feature : {SQLITE_DBCONFIG_ENABLE_VIEW, SQLITE_DBCONFIG_TRUSTED_SCHEMA})
-    sqlite3_db_config(opened, feature, 0, nullptr);
-  auto report = SqliteReader(opened, options).read(is_clean_shutdown, sinks);
+  Sqlite database(path, Sqlite::Mode::read);
+  auto report = SqliteReader(database, options).read(is_clean_shutdown, sinks);
   if (report && !is_clean_shutdown)
     report->emplace_back(
         "Mosquitto was not stopped, or has crashed. Anything that it received in its last 5 "
