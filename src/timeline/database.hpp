@@ -33,7 +33,7 @@ using Version = std::map<std::uint64_t, std::uint64_t>;
 // remain, but are no longer exchanged.
 inline constexpr std::size_t kOriginsMax = 1'000;
 
-std::string encode_version(const Version& version);     // At most 10 bytes for each origin.
+std::string encode_version(const Version& version);     // Takes 8 bytes for each origin.
 std::optional<Version> decode_version(ByteView bytes);  // Returns nothing if it is malformed.
 
 class Database {
