@@ -24,8 +24,8 @@ constexpr std::uint64_t kPagesPercent = 85;
 constexpr std::uint64_t kWalPercent = 2;
 constexpr std::uint64_t kTransactionPercent = 3;
 
-// A client is noisy if it already has this many entries in the period before an entry.
-constexpr std::uint64_t kNoisyEntries = 8;
+// A client is noisy if it already has this many entries of the kind in the period before an entry.
+constexpr std::uint64_t kNoisyEntries = 3;
 constexpr Milliseconds kNoisyPeriod = 1h;
 
 // The id of a row consists of the origin and the sequence number, so the exchange needs no index.
@@ -41,9 +41,14 @@ std::uint64_t last_seen(const Version& version, std::uint64_t origin) {
   return found == version.end() ? 0 : found->second;
 }
 
-// SQLite stores this hash in four bytes. It indexes the subjects, and protects the blobs.
+// SQLite stores this hash in four bytes. It protects the blobs.
 std::uint64_t short_hash(ByteView bytes) {
   return checksum(bytes) >> 33U;
+}
+
+// Returns the value of the column `subject`, which takes six bytes and ends with the kind.
+std::uint64_t index_key(std::string_view subject, Kind kind) {
+  return (checksum(subject) >> 22U) * kKindsMax + static_cast<std::uint64_t>(kind);
 }
 
 // A batch consists of the sender's Retention, if the batch has gaps, and a series of updates.
@@ -172,27 +177,26 @@ class Database::File {
   }
 
   Page select(const Query& query) {
-    const bool is_by_subject = query.subject && !query.subject->empty();
-    const Instant since = std::max(query.since, Instant{});
-    Newest newest;
+    const bool has_subject = query.subject && !query.subject->empty();
+    Instant since = std::max(query.since, Instant{});
     Milliseconds longest_sum{};
+    Newest newest;
     for (const auto& [id, partition] : retention_.partitions()) {
       if (!may_match(id, query)) continue;
       longest_sum = std::max(longest_sum, partition.longest_sum);
-      if (is_by_subject) continue;
-      SqliteRows rows(sql_,
-                      "SELECT body, hash, id FROM entries WHERE part = ? AND at BETWEEN ? AND ? "
-                      "ORDER BY at DESC, id DESC",
-                      {id, (since - partition.longest_sum).ms, query.until.ms});
-      collect(rows, query, newest);
+      if (!has_subject && !query.newest_of_each)
+        collect("part", id, since - partition.longest_sum, query, newest);
     }
-    if (is_by_subject) {
-      SqliteRows rows(
-          sql_,
-          "SELECT body, hash, id FROM entries WHERE subject = ? AND at BETWEEN ? AND ? "
-          "ORDER BY at DESC, id DESC",
-          {short_hash(excerpt(*query.subject)), (since - longest_sum).ms, query.until.ms});
-      collect(rows, query, newest);
+    since = since - longest_sum;
+    if (has_subject) {
+      for (std::uint8_t number = 0; Kind{number} < Kind::count; ++number)
+        if (is_selected(Kind{number}, query))
+          collect("subject", index_key(excerpt(*query.subject), Kind{number}), since, query,
+                  newest);
+    } else if (query.newest_of_each) {
+      for (std::uint64_t key = index_key_after(0); key != 0; key = index_key_after(key))
+        if (is_selected(static_cast<Kind>(key % kKindsMax), query))
+          collect("subject", key, since, query, newest);
     }
     Page page;
     page.complete_since = retention_.complete_since(query);
@@ -244,7 +248,22 @@ class Database::File {
     return body;
   }
 
-  void collect(SqliteRows& rows, const Query& query, Newest& newest) {
+  // Returns the next larger index_key() of any entry, or 0 if there is none.
+  std::uint64_t index_key_after(std::uint64_t key) {
+    const std::uint64_t next =
+        sql_.run("SELECT min(subject) FROM entries WHERE subject > ?", {key});
+    if (next != 0 && next <= key) report_damage("An index is out of order.");
+    return next;
+  }
+
+  // Adds the matches among the rows that have `key` in the indexed column.
+  void collect(std::string_view column, std::uint64_t key, Instant since, const Query& query,
+               Newest& newest) {
+    SqliteRows rows(sql_,
+                    fmt::format("SELECT body, hash, id FROM entries WHERE {} = ? "
+                                "AND at BETWEEN ? AND ? ORDER BY at DESC, id DESC",
+                                column),
+                    {key, since.ms, query.until.ms});
     while (rows.next()) {
       std::optional<Entry> entry = decode_entry(body_of(rows));
       if (!entry) continue;  // A later version has stored a new kind.
@@ -254,6 +273,7 @@ class Database::File {
       if (!is_selected(*entry, query)) continue;
       if (is_full) newest.erase(newest.begin());
       newest.emplace(order, std::move(*entry));
+      if (query.newest_of_each) return;
     }
   }
 
@@ -322,8 +342,9 @@ class Database::File {
     const std::optional<Entry> entry = decode_entry(update.entry);
     if (!entry) return;
     const PartitionId partition = partition_of(*entry, is_noisy(*entry));
-    const SqliteValue subject =
-        entry->subject.empty() ? SqliteValue() : SqliteValue(short_hash(entry->subject));
+    const SqliteValue subject = entry->subject.empty()
+                                    ? SqliteValue()
+                                    : SqliteValue(index_key(entry->subject, entry->kind));
     // The row may exist if its origin was forgotten.
     sql_.run("INSERT OR IGNORE INTO entries VALUES (?, ?, ?, ?, ?, ?)",
              {row_id(update.origin, update.sequence), partition, entry->at.ms, subject,
@@ -337,7 +358,7 @@ class Database::File {
     if (!is_about_client(entry.kind)) return false;
     return sql_.run(
                "SELECT 1 FROM entries WHERE subject = ? AND at BETWEEN ? AND ? LIMIT 1 OFFSET ?",
-               {short_hash(entry.subject), (entry.at - kNoisyPeriod).ms, entry.at.ms,
+               {index_key(entry.subject, entry.kind), (entry.at - kNoisyPeriod).ms, entry.at.ms,
                 kNoisyEntries - 1}) != 0;
   }
 

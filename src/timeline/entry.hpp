@@ -82,6 +82,8 @@ struct Query {
   std::optional<std::string> topic{};  // An MQTT topic filter.
   std::optional<std::string> code{};
   std::size_t limit = 1'000;  // The newest matches are returned.
+  // Whether to return only the newest match of each subject and kind, and none without a subject.
+  bool newest_of_each = false;
 };
 
 bool is_selected(Kind kind, const Query& query);

@@ -15,13 +15,6 @@ constexpr std::size_t kOwnEntriesMax = 64;
 constexpr std::size_t kDetailBytesMax = Recorder::kKindBytesMax / 8;
 constexpr std::size_t kSubjectBytesMax = Recorder::kKindBytesMax - Recorder::kKindBytesMax / 64;
 
-// Returns whether the field differed.
-bool clear_if_different(std::string& field, const std::string& other) {
-  if (field == other) return false;
-  field.clear();
-  return true;
-}
-
 }  // namespace
 
 void Recorder::add(Entry entry) {
@@ -67,8 +60,11 @@ bool Recorder::add_to_sum(std::uint64_t key, const Entry& entry) {
   sum.count += entry.count;
   sum.last = std::max(end_of(sum), end_of(entry));
   sum.at = std::min(sum.at, entry.at);
+  sum.text = entry.text;
+  sum.data = entry.data;
   for (const auto field : {&Entry::subject, &Entry::topic, &Entry::code}) {
-    if (!clear_if_different(sum.*field, entry.*field)) continue;
+    if (sum.*field == entry.*field) continue;
+    (sum.*field).clear();
     sum.text.clear();
     sum.data.clear();
   }

@@ -16,10 +16,8 @@ Kind budget_of(Kind kind) {
 }
 
 // A PartitionId consists of a subdivision and, in the low bits, the budget.
-constexpr PartitionId kBudgetsMax = 32;
-
 Kind budget_of(PartitionId partition) {
-  return static_cast<Kind>(partition % kBudgetsMax);
+  return static_cast<Kind>(partition % kKindsMax);
 }
 
 // Returns the budget's share of the bytes, in per cent.
@@ -48,7 +46,7 @@ PartitionId partition_of(const Entry& entry, bool is_noisy) {
   PartitionId subdivision = is_noisy ? 1 : 0;
   if (budget == Kind::problem || budget == Kind::alert || budget == Kind::change)
     subdivision = checksum(entry.code) & 0x3FFFFU;
-  return subdivision * kBudgetsMax + static_cast<PartitionId>(budget);
+  return subdivision * kKindsMax + static_cast<PartitionId>(budget);
 }
 
 bool may_match(PartitionId partition, const Query& query) {
@@ -95,12 +93,12 @@ Instant Retention::advance(Instant now, Milliseconds age) {
 }
 
 std::optional<PartitionId> Retention::most_oversized() const {
-  std::array<std::uint64_t, kBudgetsMax> used{};
-  for (const auto& [id, partition] : partitions_) used[id % kBudgetsMax] += partition.bytes;
+  std::array<std::uint64_t, kKindsMax> used{};
+  for (const auto& [id, partition] : partitions_) used[id % kKindsMax] += partition.bytes;
   std::optional<PartitionId> worst;
   std::pair<std::uint64_t, std::uint64_t> worst_size;
   for (const auto& [id, partition] : partitions_) {
-    const std::pair size(used[id % kBudgetsMax] / share_of(budget_of(id)), partition.bytes);
+    const std::pair size(used[id % kKindsMax] / share_of(budget_of(id)), partition.bytes);
     if (size <= worst_size) continue;
     worst = id;
     worst_size = size;

@@ -23,6 +23,10 @@ struct Limits {
   std::uint64_t bytes = 100'000'000;  // The file with its indexes and its WAL; at least 1 MB.
 };
 
+// The stored keys have room for this many kinds.
+inline constexpr std::uint64_t kKindsMax = 32;
+static_assert(static_cast<std::uint64_t>(Kind::count) <= kKindsMax);
+
 using PartitionId = std::uint64_t;
 
 // Problems, alerts and changes have a partition for each code. The events of clients have one for
