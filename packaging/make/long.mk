@@ -38,6 +38,7 @@ long-sim:
 	$(STEP) $(MAKE) sim
 	$(STEP) env TANDEMQ_CONFIG_SEEDS=10000 $(UNIT_TESTS) -sf='*config_model_test*'
 	$(STEP) env TANDEMQ_SIM_ALL_LIMITS=1 $(UNIT_TESTS) -sf='*bridge_cuts_test*'
+	$(STEP) env TANDEMQ_SIM_FULL_TIMELINE=1 $(UNIT_TESTS) -sf='*timeline/capacity_test*'
 long-scaled:
 	$(STEP) $(PYTEST) tests/e2e --full -m scaled $(ARGS)
 long-pair:
