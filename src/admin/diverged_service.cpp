@@ -99,15 +99,15 @@ void DivergedService::read_peer_report() {
     own_.erase("order");
     send_report();
     Result<Json> result = part_of(answer, "result");
-    if (answer.contains("error")) result = failure(text_of(answer, "error"));
+    if (answer.contains("error")) result = tl::unexpected(decode_error(answer));
     std::exchange(awaits_answer_, nullptr)(std::move(result));
   }
   const Json order = part_of(peer_, "order");
   const std::string id = text_of(order, "id");
   if (id.empty() || std::exchange(accepted_, id) == id) return;
   execute_here(order, [this, id](const Result<Json>& result) {
-    own_["answer"] = result ? Json{{"id", id}, {"result", *result}}
-                            : Json{{"id", id}, {"error", result.error().text}};
+    own_["answer"] = result ? Json{{"result", *result}} : encode_error(result.error());
+    own_["answer"]["id"] = id;
   });
 }
 

@@ -28,6 +28,7 @@ PartedText request_of(std::string_view command, const Json& arguments, const Adm
 }
 
 // A primary of an earlier version asks for no confirmation, and so does not know "force".
+// That version sends no cause, so only its wording identifies the error.
 bool is_force_unknown(const Error& error, const Json& arguments) {
   return error.text.ends_with("has no argument 'force'.") && arguments.contains("force");
 }

@@ -71,4 +71,21 @@ Result<std::string> get_payload(const Json& object, std::string_view key) {
   return std::move(*bytes);
 }
 
+Json encode_error(const Error& error) {
+  const char* const cause = error.cause == Error::Cause::refused       ? "refused"
+                            : error.cause == Error::Cause::needs_force ? "needs_force"
+                                                                       : "other";
+  return Json{{"error", error.text}, {"cause", cause}};
+}
+
+Error decode_error(const Json& object) {
+  Error error{text_of(object, "error")};
+  const std::string cause = text_of(object, "cause");
+  // An earlier version marks a refusal only by these words.
+  if (cause == "refused" || (cause.empty() && error.text.starts_with("Nothing was changed. ")))
+    error.cause = Error::Cause::refused;
+  if (cause == "needs_force") error.cause = Error::Cause::needs_force;
+  return error;
+}
+
 }  // namespace tandemq

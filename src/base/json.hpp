@@ -37,4 +37,10 @@ void put_payload(Json& object, std::string_view key, std::string_view bytes);
 // exists. Fails for bad base64.
 Result<std::string> get_payload(const Json& object, std::string_view key);
 
+// Returns {"error", "cause"} for the other node. Of the causes, it keeps `refused` and
+// `needs_force`.
+Json encode_error(const Error& error);
+// Returns the error in a result of encode_error(), or in the {"error"} of an earlier version.
+Error decode_error(const Json& object);
+
 }  // namespace tandemq

@@ -30,6 +30,11 @@ struct Error {
     system,        // The process lacks a permission or a resource, so the data may be intact.
     no_broker,     // No broker responds on the admin socket.
     usage,         // The broker does not know the command or its arguments.
+    not_primary,   // The request needs the primary, and this node is not the primary.
+    refused,       // A change is invalid, so nothing was changed and a retry would fail too.
+    needs_force,   // A change would do harm, so nothing was changed. With --force it succeeds.
+    missing,       // The requested object does not exist.
+    credentials,   // A certificate or a passphrase was not accepted.
   };
   Cause cause = Cause::other;
 };

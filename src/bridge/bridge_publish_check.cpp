@@ -20,7 +20,6 @@ constexpr std::size_t kCheckWindow = 10;
 // cuts a topic at a comma or a question mark.
 constexpr std::string_view kUnusualCharacters = ". ,?";
 constexpr std::string_view kTestPayload = "tandemq bridge test ";
-constexpr std::string_view kNoResponse = "it does not respond in time";
 constexpr Milliseconds kQuietTime = 3s;  // After this silence, a missing message counts as lost.
 constexpr Milliseconds kResponseMax = 15s;
 constexpr Milliseconds kConnectionMax = 3min;
@@ -211,7 +210,7 @@ void BridgePublishCheck::tick(Instant now) {
   if (!is_connected()) return;
   const Milliseconds silence = now - progress_at_;
   if (silence > kResponseMax || now - connected_at_ > kConnectionMax)
-    return close(std::string(kNoResponse));
+    return close("it does not respond in time", true);
   advance(silence >= kQuietTime);
 }
 
@@ -225,11 +224,11 @@ void BridgePublishCheck::on_lost(const std::string& error) {
 
 // ---------------------------------------------------------------- the verdicts
 
-void BridgePublishCheck::close(const std::string& failure_text) {
+void BridgePublishCheck::close(const std::string& failure_text, bool has_timed_out) {
   const bool was_publishing = phase_ == Phase::publishing || phase_ == Phase::fencing;
   if (failure_text.empty()) packets_.emplace_back(mqtt::Disconnect{});
   phase_ = Phase::closed;
-  if (current().purpose == Purpose::character && was_publishing && failure_text != kNoResponse) {
+  if (current().purpose == Purpose::character && was_publishing && !has_timed_out) {
     evaluate_character(failure_text);
   } else if (failure_text.empty()) {
     evaluate();

@@ -71,7 +71,7 @@ class BridgePublishCheck {
   void on_ack(const mqtt::Ack& packet);
   void on_message(const mqtt::Publish& packet);
   void advance(bool is_quiet);
-  void close(const std::string& failure_text);
+  void close(const std::string& failure_text, bool has_timed_out = false);
   void evaluate();
   void evaluate_character(const std::string& failure_text);
   [[nodiscard]] std::size_t count_arrived(const std::vector<mqtt::Publish>& messages) const;

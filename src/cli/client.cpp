@@ -46,13 +46,14 @@ Error no_broker(const std::string& socket_path) {
   return {std::move(text), Error::Cause::no_broker};
 }
 
-Error error_of_response(int status, const std::string& body) {
+Error error_of_response(int status, bool needs_force, const std::string& body) {
   constexpr int kBadRequest = 400;
   constexpr int kNotFound = 404;
   const Result<Json> reply = parse_json(body);
   const bool has_error = reply && reply->is_object() && reply->contains("error");
   std::string text = has_error ? (*reply)["error"].get<std::string>()
                                : fmt::format("The broker responded with HTTP status {}.", status);
+  if (needs_force) return {std::move(text), Error::Cause::needs_force};
   const bool usage = status == kBadRequest || status == kNotFound;
   return {std::move(text), usage ? Error::Cause::usage : Error::Cause::other};
 }
@@ -76,9 +77,9 @@ bool pass_lines(std::string& text, const AdminClient::LineReader& read_line) {
 Result<void> AdminClient::run(std::string_view command, const Json& arguments, bool live,
                               const LineReader& read_line) const {
   auto done = send(command, arguments, live, read_line);
-  if (done || !confirms_ || !done.error().text.ends_with(kForceAdvice)) return done;
+  if (done || !confirms_ || done.error().cause != Error::Cause::needs_force) return done;
   const std::string& refusal = done.error().text;
-  if (!user_confirms(refusal.substr(0, refusal.size() - kForceAdvice.size()) + "Go ahead?"))
+  if (!user_confirms(refusal.substr(0, refusal.rfind(kForceAdvice)) + "Go ahead?"))
     return failure("Nothing was changed.");
   Json forced = arguments;
   forced["force"] = true;
@@ -92,6 +93,7 @@ Result<void> AdminClient::send(std::string_view command, const Json& arguments, 
   client.set_address_family(AF_UNIX);
   client.set_read_timeout(live ? kLiveTimeout : timeout_);
   int status = 0;
+  bool needs_force = false;
   bool stopped = false;  // Whether the reader has cancelled the command.
   std::string text;
   httplib::Request request;
@@ -108,6 +110,7 @@ Result<void> AdminClient::send(std::string_view command, const Json& arguments, 
   request.response_handler = [&](const httplib::Response& response) {
     std::signal(SIGPIPE, on_closed_pipe);
     status = response.status;
+    needs_force = response.has_header(kNeedsForceHeader);
     return true;
   };
   request.content_receiver = [&](const char* data, std::size_t size, std::uint64_t, std::uint64_t) {
@@ -118,7 +121,8 @@ Result<void> AdminClient::send(std::string_view command, const Json& arguments, 
   const httplib::Result result = client.send(request);
   std::signal(SIGPIPE, on_closed_pipe);
   if (stopped) return {};
-  if (status != 0 && status != kHttpOk) return tl::unexpected(error_of_response(status, text));
+  if (status != 0 && status != kHttpOk)
+    return tl::unexpected(error_of_response(status, needs_force, text));
   if (result) return {};
   if (result.error() == httplib::Error::Connection) return tl::unexpected(no_broker(socket_path_));
   if (status == 0)

@@ -126,7 +126,7 @@ Result<PulledFiles> pull_files(const AdminClient& client, bool discard, bool ski
     arguments["trim_large"] = !discards;  // A discarded file need not be as the broker saw it.
     auto rows = client.ask_rows("config outdated", arguments);
     // After an upgrade, the running broker may not know the options for large files yet.
-    if (!rows && rows.error().text.find("has no argument") != std::string::npos)
+    if (!rows && rows.error().cause == Error::Cause::usage)
       rows = client.ask_rows("config outdated", Json{{"discard", discards}});
     if (!rows) return tl::unexpected(rows.error());
     const std::size_t before = tried.size();

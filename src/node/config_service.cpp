@@ -335,7 +335,7 @@ Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool fo
     return tl::unexpected(error);
   };
   const auto refuse = [&](const Error& error, bool is_about_copies = false) {
-    return failure(std::string(kUnchanged) + note(error, is_about_copies).value().text);
+    return unchanged(note(error, is_about_copies).value());
   };
   const LoadedConfig loaded = configuration_.reread();
   if (any_error(loaded.findings)) return refuse({report_of(loaded.findings)});
@@ -426,7 +426,9 @@ Result<ConfigService::Outcome> ConfigService::send_to_primary(const std::vector<
       pair != nullptr ? forward_for_all_rows(pair->forwarder(), "config commit", arguments)
                       : failure("This node is not the primary.");
   if (!rows)
-    return failure("Only the primary changes {}. {}", edits.front().name, rows.error().text);
+    return failure(
+        fmt::format("Only the primary changes {}. {}", edits.front().name, rows.error().text),
+        rows.error().cause);
   if (rows->empty()) return failure("The primary's response is empty.");
   return Outcome{outcome_lines(*rows), rows->back().value("version", std::uint64_t{0})};
 }

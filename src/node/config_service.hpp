@@ -36,9 +36,6 @@ class ConfigService {
   template <class Value>
   using Done = std::function<void(Result<Value>)>;  // Called by the core thread.
 
-  // The prefix of every error whose outcome is known.
-  static constexpr std::string_view kUnchanged = "Nothing was changed. ";
-
   struct Parts {
     Node& node;
     asio::io_context& io;  // The core thread's event loop.
@@ -108,9 +105,13 @@ class ConfigService {
     bool is_unfinished = false;  // Whether the next poll should come soon.
   };
 
+  // Returns the refusal of a change for this reason.
+  static tl::unexpected<Error> unchanged(const Error& reason) {
+    return failure("Nothing was changed. " + reason.text, Error::Cause::refused);
+  }
   // Returns whether a change has failed for good, and not because of the link or a change of role.
   static bool is_refusal(const Error& error) {
-    return error.text.find(kUnchanged) != std::string::npos;
+    return error.cause == Error::Cause::refused || error.cause == Error::Cause::needs_force;
   }
 
   template <class Value>

@@ -182,10 +182,6 @@ std::string_view trim_unchanged(std::string_view content, std::string_view old, 
   return content.substr(0, content.size() - tail);
 }
 
-tl::unexpected<Error> unchanged(const Error& error) {
-  return failure(std::string(ConfigService::kUnchanged) + error.text);
-}
-
 // Removes the edits of items that a tool or a variable owns, and returns a note for each that would
 // have changed something. Fails if the command was only about such items.
 Result<ConfigService::Lines> drop_owned(std::vector<ItemEdit>& edits, const Config& config,
@@ -234,7 +230,7 @@ Result<ConfigRows> ConfigService::execute(const View& view, const ConfigCall& ca
         return list_differences(reviewed, view.history, harm);
       });
     });
-  if (!view.leads) return failure(kNotPrimary);
+  if (!view.leads) return not_primary();
   if (!view.history.is_current(arguments.value("if_version", view.history.number()),
                                text_of(arguments, "author")))
     return failure("Nothing was changed: version {} is in effect, not the expected one.",

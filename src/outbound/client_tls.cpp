@@ -84,16 +84,16 @@ void accept_address_as_name(asio::ssl::context& context) {
   SSL_CTX_set_verify(context.native_handle(), SSL_VERIFY_PEER, verify_address_as_name);
 }
 
-std::string client_tls_failure(SSL* connection, const asio::error_code& error) {
+Error client_tls_failure(SSL* connection, const asio::error_code& error) {
   const int reason = ERR_GET_REASON(static_cast<unsigned long>(error.value()));
-  if (error.category() != asio::error::get_ssl_category()) return error.message();
+  if (error.category() != asio::error::get_ssl_category()) return {error.message()};
+  if (reason != SSL_R_CERTIFICATE_VERIFY_FAILED) return {"no TLS with it: " + error.message()};
   const long verified = SSL_get_verify_result(connection);
-  if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED &&
-      (verified == X509_V_ERR_HOSTNAME_MISMATCH || verified == X509_V_ERR_IP_ADDRESS_MISMATCH))
-    return kCertificateRefused + describe_name_mismatch(connection);
-  if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED)
-    return kCertificateRefused + std::string(X509_verify_cert_error_string(verified));
-  return "no TLS with it: " + error.message();
+  const bool has_other_name =
+      verified == X509_V_ERR_HOSTNAME_MISMATCH || verified == X509_V_ERR_IP_ADDRESS_MISMATCH;
+  const std::string detail =
+      has_other_name ? describe_name_mismatch(connection) : X509_verify_cert_error_string(verified);
+  return {"its certificate is refused: " + detail, Error::Cause::credentials};
 }
 
 std::string describe_client_tls(const SSL* connection) {

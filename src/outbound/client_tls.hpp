@@ -33,10 +33,9 @@ void expect_server_name(SSL* connection, const std::string& host);
 // Also accepts a certificate that has the expected IP address as text in place of a host name, as
 // many home-made ones do in their common name.
 void accept_address_as_name(asio::ssl::context& context);
-// The start of client_tls_failure() if the server's certificate was not accepted.
-inline constexpr const char* kCertificateRefused = "its certificate is refused: ";
-// Returns the reason for a failed handshake, as a clause.
-std::string client_tls_failure(SSL* connection, const asio::error_code& error);
+// Returns the reason for a failed handshake, as a clause. The cause is `credentials` if the
+// server's certificate was not accepted.
+Error client_tls_failure(SSL* connection, const asio::error_code& error);
 // Returns the negotiated TLS version and the days until the server's certificate expires, as text.
 std::string describe_client_tls(const SSL* connection);
 

@@ -184,9 +184,9 @@ std::string Dialer::with_proxy_prefix(const std::string& clause) const {
   return fmt::format("proxy {}: {}", format_host_port(first_hop_.host, first_hop_.port), clause);
 }
 
-void Dialer::fail(const std::string& reason) {
+void Dialer::fail(const Error& error) {
   stream_->close();
-  finish(failure(with_proxy_prefix(reason)));
+  finish(failure(with_proxy_prefix(error.text), error.cause));
 }
 
 void Dialer::finish(Result<std::shared_ptr<ClientStream>> result) {

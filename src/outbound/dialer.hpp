@@ -72,7 +72,8 @@ class Dialer : public std::enable_shared_from_this<Dialer> {
   void read_response();
   void report_step(const std::string& found);
   [[nodiscard]] std::string with_proxy_prefix(const std::string& clause) const;
-  void fail(const std::string& reason);
+  void fail(const std::string& reason) { fail(Error{reason}); }
+  void fail(const Error& error);
   void finish(Result<std::shared_ptr<ClientStream>> result);
   template <class Then>
   auto step(Then then);

@@ -31,7 +31,7 @@ struct HttpClient::Impl : std::enable_shared_from_this<Impl> {
   void send();
   void read();
   void on_data(std::size_t size, bool ended);
-  void fail(const std::string& reason);
+  void fail(const std::string& reason, Error::Cause cause = Error::Cause::other);
   void finish(tl::expected<HttpResponse, Failure> result);
   void close();
 
@@ -81,7 +81,8 @@ void HttpClient::Impl::dial() {
                         [self = shared_from_this(), begun = number](auto dialled) {
                           if (self->number != begun) return;
                           self->dialer = nullptr;
-                          if (!dialled) return self->fail(dialled.error().text);
+                          if (!dialled)
+                            return self->fail(dialled.error().text, dialled.error().cause);
                           self->connection = std::move(*dialled);
                           self->send();
                         });
@@ -116,10 +117,10 @@ void HttpClient::Impl::on_data(std::size_t size, bool ended) {
   finish(std::move(**parsed));
 }
 
-void HttpClient::Impl::fail(const std::string& reason) {
+void HttpClient::Impl::fail(const std::string& reason, Error::Cause cause) {
   const bool stale_connection = reused && incoming.empty();
   close();
-  finish(tl::unexpected<Failure>(Failure{reason, stale_connection}));
+  finish(tl::unexpected<Failure>(Failure{reason, stale_connection, cause}));
 }
 
 void HttpClient::Impl::finish(tl::expected<HttpResponse, Failure> result) {

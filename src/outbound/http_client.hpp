@@ -23,6 +23,7 @@ class HttpClient {
     std::string reason;
     // Whether a reused connection failed before any response, so that a retry makes sense.
     bool stale_connection = false;
+    Error::Cause cause = Error::Cause::other;
   };
   using Done = std::function<void(tl::expected<HttpResponse, Failure>)>;
 

@@ -135,7 +135,7 @@ void KubernetesApi::on_reply(const tl::expected<HttpResponse, HttpClient::Failur
   if (reply.error().stale_connection && !std::exchange(resent_, true)) return transmit();
   const std::string& reason = reply.error().reason;
   const std::string api = "the API at " + access_.url.text;
-  if (reason.starts_with(kCertificateRefused))
+  if (reply.error().cause == Error::Cause::credentials)
     return fail(KubernetesFault::credentials, fmt::format("{}: {}", api, reason));
   fail(KubernetesFault::unreachable, fmt::format("{} does not respond ({})", api, reason));
 }

@@ -28,7 +28,7 @@ Result<Json> parse_page(const Result<PartedText>& parts) {
     return failure("The response is too large to forward: run it on the primary.");
   Result<Json> page = parse_json(join_parts(*parts));
   if (!page || !page->is_object()) return unknown_outcome("The primary's response is malformed.");
-  if (page->contains("error")) return failure(text_of(*page, "error"));
+  if (page->contains("error")) return tl::unexpected(decode_error(*page));
   return page;
 }
 

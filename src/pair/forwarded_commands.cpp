@@ -13,10 +13,6 @@ namespace {
 // This exceeds the number of threads that the standby's admin socket and console can have waiting.
 constexpr std::size_t kForwardedMax = 128;
 
-Json error_page(const std::string& error) {
-  return Json{{"error", error}};
-}
-
 }  // namespace
 
 void ForwardedCommands::start(Handler handler) {
@@ -64,7 +60,7 @@ void ForwardedCommands::begin(std::uint64_t number, PartedText request) {
       [this, node = link->peer(),
        text = std::make_shared<PartedText>(std::move(request))](Job& job) {
         Result<Json> page = handler_(join_parts(*text), node, job.source);
-        return page ? std::move(*page) : error_page(page.error().text);
+        return page ? std::move(*page) : encode_error(page.error());
       });
 }
 
@@ -106,8 +102,8 @@ void ForwardedCommands::run(std::uint64_t number, const std::shared_ptr<Job>& jo
     try {
       page = split_into_parts(json_text(work(*job)));
     } catch (const std::exception&) {
-      page = split_into_parts(json_text(
-          error_page("The request failed on the primary: out of memory, or a bug in the broker.")));
+      page = split_into_parts(json_text(encode_error(
+          {"The request failed on the primary: out of memory, or a bug in the broker."})));
     }
     asio::post(core_, [finish, page = std::move(page)]() mutable { finish(std::move(page)); });
   };
@@ -118,7 +114,7 @@ void ForwardedCommands::run(std::uint64_t number, const std::shared_ptr<Job>& jo
 }
 
 void ForwardedCommands::refuse(std::uint64_t number, const std::string& error) {
-  parts_.put(number, split_into_parts(json_text(error_page(error))));
+  parts_.put(number, split_into_parts(json_text(encode_error({error}))));
 }
 
 void ForwardedCommands::flush() {

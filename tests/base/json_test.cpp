@@ -39,3 +39,17 @@ TEST_CASE("a payload goes as text if it is text, and as base64 if not, and comes
   CHECK(get_payload(Json::object(), "payload").value().empty());
   CHECK_FALSE(get_payload(Json{{"payload_base64", "?"}}, "payload").has_value());
 }
+
+TEST_CASE("the cause of a refusal reaches the other node, whatever its text says") {
+  for (const auto cause : {Error::Cause::other, Error::Cause::refused, Error::Cause::needs_force})
+    for (const char* text : {"No.", "Nothing was changed. To go ahead, add --force."}) {
+      const Error received = decode_error(encode_error({text, cause}));
+      CHECK(received.text == text);
+      CHECK(received.cause == cause);
+    }
+}
+
+TEST_CASE("the refusal of an earlier version is recognised without a cause") {
+  CHECK(decode_error(Json{{"error", "Nothing was changed. No."}}).cause == Error::Cause::refused);
+  CHECK(decode_error(Json{{"error", "The link was lost."}}).cause == Error::Cause::other);
+}

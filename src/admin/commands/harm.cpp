@@ -7,7 +7,8 @@ namespace tandemq {
 Result<void> check_confirmed(const std::vector<std::string>& harm, const Json& arguments) {
   if (harm.empty() || arguments.value("force", false) || arguments.value("dry_run", false))
     return {};
-  return failure("Nothing was changed. {} {}", join(harm, " "), kForceAdvice);
+  return failure(fmt::format("Nothing was changed. {} {}", join(harm, " "), kForceAdvice),
+                 Error::Cause::needs_force);
 }
 
 tl::unexpected<Error> harmful_edits(const std::vector<std::string>& harm) {

@@ -1,6 +1,6 @@
 // The rule for changes that do harm, such as discarding messages: a dry run reports the harm with a
-// count, and the change is refused without --force. tandemqctl and the web console recognise the
-// texts below, and ask their user. Pure.
+// count, and the change is refused without --force. tandemqctl and the web console then ask their
+// user. Pure.
 #pragma once
 
 #include "base/json.hpp"
@@ -14,6 +14,8 @@ namespace tandemq {
 
 inline constexpr std::string_view kHarmPrefix = "harm: ";  // Begins a line of a response.
 inline constexpr std::string_view kForceAdvice = "To go ahead, add --force.";  // Ends a refusal.
+// The HTTP response to a command that has failed with Error::Cause::needs_force has this header.
+inline constexpr const char* kNeedsForceHeader = "Tandemq-Needs-Force";
 
 // Fails with the sentences in `harm`, unless there are none, or `arguments` has "force" or
 // "dry_run".

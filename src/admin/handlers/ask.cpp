@@ -19,7 +19,7 @@ Result<UntypedReply::Box> UntypedReply::take(const asio::io_context& core,
 }
 
 std::function<void()> UntypedReply::refusal() const {
-  return [promise = promise_] { promise->set_value(failure(kNotPrimary)); };
+  return [promise = promise_] { promise->set_value(not_primary()); };
 }
 
 }  // namespace tandemq

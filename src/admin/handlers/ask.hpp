@@ -19,9 +19,13 @@
 
 namespace tandemq {
 
-inline constexpr const char* kNotPrimary =
-    "This node is not the primary, or no longer. Run the command on the primary: "
-    "'tandemqctl status' names it.";
+// Returns the error of a request that only the primary can answer.
+inline tl::unexpected<Error> not_primary() {
+  return failure(
+      "This node is not the primary, or no longer. Run the command on the primary: "
+      "'tandemqctl status' names it.",
+      Error::Cause::not_primary);
+}
 
 inline constexpr Milliseconds kCoreTimeout = 5s;
 inline constexpr Milliseconds kCorePollInterval = 100ms;  // To notice that the core has stopped.
@@ -30,7 +34,7 @@ inline constexpr Milliseconds kCorePollInterval = 100ms;  // To notice that the 
 // sixty types would be slow to compile.
 class UntypedReply {
  public:
-  // Returns a function that replies with the error kNotPrimary.
+  // Returns a function that replies with not_primary().
   [[nodiscard]] std::function<void()> refusal() const;
 
  protected:
@@ -108,7 +112,7 @@ auto ask_between_pages(const AdminContext& admin, Question question) {
   using Value = std::invoke_result_t<Question, const BrokerContext&, Instant>;
   return ask_core(admin.io, [&admin, question = std::move(question)]() -> Result<Value> {
     const BrokerContext* const context = admin.runner.broker_context();
-    if (context == nullptr) return failure(kNotPrimary);
+    if (context == nullptr) return not_primary();
     return question(*context, admin.clock.now());
   });
 }

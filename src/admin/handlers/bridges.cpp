@@ -381,7 +381,7 @@ Result<BridgeReport> find_report(const AdminContext& admin, const std::string& n
   if (!reports) return tl::unexpected(reports.error());
   for (BridgeReport& one : *reports)
     if (one.status.name == name) return std::move(one);
-  return failure(kNotPrimary);
+  return not_primary();
 }
 
 Result<Json> show_bridge(const AdminContext& admin, const Json& arguments) {

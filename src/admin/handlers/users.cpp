@@ -56,7 +56,7 @@ Result<RowSource> list_users(const AdminContext& admin, const Json& arguments) {
   if (only_connected || arguments.value("limit", std::size_t{1}) > 0)
     counts = count_connected_users(admin.runner);
   // A follower has the users, but not the clients.
-  if (!counts && (only_connected || counts.error().text != kNotPrimary))
+  if (!counts && (only_connected || counts.error().cause != Error::Cause::not_primary))
     return tl::unexpected(counts.error());
   std::vector<PasswordUser> users;
   if (*content) users = users_of_valid_file(**content);

@@ -1,6 +1,7 @@
 #include "admin/http/command_dispatcher.hpp"
 
 #include "admin/commands/audit_rules.hpp"
+#include "admin/commands/harm.hpp"
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
 
@@ -109,6 +110,11 @@ std::string CommandDispatcher::refuse(httplib::Response& response, int status,
   return message;
 }
 
+std::string CommandDispatcher::fail_command(httplib::Response& response, const Error& error) const {
+  if (error.cause == Error::Cause::needs_force) response.set_header(kNeedsForceHeader, "true");
+  return refuse(response, 409, error.text);
+}
+
 std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& call,
                                        httplib::Response& response, const CallerRights& rights) {
   const IncomingRequest& request = connection.request();
@@ -152,8 +158,7 @@ std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& ca
   }
   const Result<Json> record = forwards ? forwarding.record(name, *arguments, call)
                                        : handlers_.records.find(name)->second(*arguments);
-  if (!record)
-    return error_for_audit(*command, *arguments, refuse(response, 409, record.error().text));
+  if (!record) return error_for_audit(*command, *arguments, fail_command(response, record.error()));
   respond_json(response, 200, *record);
   return {};
 }
@@ -166,7 +171,7 @@ std::string CommandDispatcher::start_rows(const RowsHandler& handler, const Json
     return refuse(response, 503,
                   fmt::format("{} lists and streams are open already.", settings_.streams_max));
   Result<RowSource> source = handler(arguments);
-  if (!source) return refuse(response, 409, source.error().text);
+  if (!source) return fail_command(response, source.error());
   response.set_chunked_content_provider(
       kLinesType,
       [this, place, next = std::move(*source), is_still_valid = std::move(is_still_valid),

@@ -66,6 +66,8 @@ class CommandDispatcher {
                          std::function<bool()> is_still_valid, httplib::Response& response);
   // Makes `response` an error with this HTTP status, and returns `message`.
   std::string refuse(httplib::Response& response, int status, const std::string& message) const;
+  // Makes `response` the error of a command that has failed, and returns the error's text.
+  std::string fail_command(httplib::Response& response, const Error& error) const;
 
   const CommandHandlers handlers_;
   const CallReport report_call_;

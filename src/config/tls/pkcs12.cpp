@@ -11,8 +11,6 @@
 namespace tandemq {
 namespace {
 
-constexpr const char* kWrongPkcs12Passphrase = "The passphrase of the PKCS #12 file is wrong.";
-
 // Returns the certificate as PEM, and frees it.
 std::string take_as_pem(X509* certificate) {
   const CPtr<X509, X509_free> owned(certificate);
@@ -25,7 +23,7 @@ std::string take_as_pem(X509* certificate) {
 
 bool pkcs12_needs_passphrase(std::string_view bytes) {
   const auto files = read_pkcs12(bytes, "");
-  return !files && files.error().text == kWrongPkcs12Passphrase;
+  return !files && files.error().cause == Error::Cause::credentials;
 }
 
 Result<PemFiles> read_pkcs12(std::string_view bytes, const std::string& passphrase) {
@@ -44,7 +42,8 @@ Result<PemFiles> read_pkcs12(std::string_view bytes, const std::string& passphra
   std::string issuers;
   while (sk_X509_num(others) > 0) issuers += take_as_pem(sk_X509_pop(others));
   sk_X509_free(others);
-  if (!is_parsed && reason == PKCS12_R_MAC_VERIFY_FAILURE) return failure(kWrongPkcs12Passphrase);
+  if (!is_parsed && reason == PKCS12_R_MAC_VERIFY_FAILURE)
+    return failure("The passphrase of the PKCS #12 file is wrong.", Error::Cause::credentials);
   if (!is_parsed)
     return failure(
         "The PKCS #12 file cannot be decrypted. If it uses RC2, export it again with AES, or "

@@ -61,6 +61,7 @@ struct TransactionResult {
   // The furthest that a time was ahead, among the messages that got the current time; or zero.
   Milliseconds lead{};
   WrittenOffsets offsets{};
+  bool is_topic_denied = false;  // Whether it has failed for lack of the right Write on a topic.
 };
 
 class Exporter {

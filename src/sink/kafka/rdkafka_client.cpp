@@ -16,8 +16,6 @@
 namespace tandemq::kafka {
 namespace {
 
-constexpr std::string_view kMissingTopic = "does not exist in Kafka";
-
 // Versions of librdkafka, as rd_kafka_version() returns them.
 constexpr int kSetupTimeoutSince = 0x01090000;
 constexpr int kCorrectNonceSince = 0x02060100;
@@ -59,7 +57,9 @@ std::string stable_part(std::string_view reason) {
 Result<TopicState> state_of(const rd_kafka_metadata_topic& topic) {
   const std::string name = quote(topic.topic);
   if (topic.err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART)
-    return failure("the topic {} {}; create it, or correct kafka.conf", name, kMissingTopic);
+    return failure(
+        fmt::format("the topic {} does not exist in Kafka; create it, or correct kafka.conf", name),
+        Error::Cause::missing);
   if (topic.err == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED)
     return failure(
         "Kafka denies access to the topic {}; grant this user Write or Read on it, as "
@@ -323,7 +323,7 @@ std::string error_text(int code) {
 }
 
 bool is_missing(const Result<TopicState>& topic) {
-  return !topic && topic.error().text.find(kMissingTopic) != std::string::npos;
+  return !topic && topic.error().cause == Error::Cause::missing;
 }
 
 Result<void> check_properties(Settings settings) {

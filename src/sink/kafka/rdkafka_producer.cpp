@@ -251,7 +251,7 @@ TransactionResult Producer::failure_of(int code, std::string_view detail) {
             fmt::format("Kafka denies the right Write on the transactional id {}; check the ACLs",
                         quote(id_))};
   if (code == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED)
-    return {ResultKind::failed, std::string(kWriteDenied)};
+    return {.kind = ResultKind::failed, .text = std::string(kWriteDenied), .is_topic_denied = true};
   const bool is_timeout =
       code == RD_KAFKA_RESP_ERR__TIMED_OUT || code == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
   return {ResultKind::failed,
@@ -348,7 +348,7 @@ Result<void> Producer::try_transaction() {
   const TransactionResult flushed = begun.code != 0 ? failure_of(begun.code, begun.text)
                                                     : flush(produce_check(*client_, names_.id));
   const CallResult ended(rd_kafka_abort_transaction(client_->handle(), to_timeout(kWriteTimeout)));
-  if (flushed.text == kWriteDenied) return failure(describe_denial(names_.id));
+  if (flushed.is_topic_denied) return failure(describe_denial(names_.id));
   if (flushed.kind != ResultKind::committed) return failure(flushed.text);
   if (ended.code != 0) return failure(failure_of(ended.code, ended.text).text);
   return {};
