@@ -258,6 +258,9 @@ CoreStats Node::stats() const {
   stats.net = server_->stats();
   stats.alert_channels = alerts_.channels();
   if (primary_) stats.broker = inspect_status(primary_->broker().context(), clock_.now());
+  if (!primary_ && data_.state)
+    for (const BridgeSettings& bridge : bridges_in_force(*data_.state, config_.cluster_id))
+      stats.idle_bridges.emplace_back().status.name = bridge.name;
   return stats;
 }
 

@@ -30,6 +30,7 @@ class MetricsPage {
   // These add one value. Consecutive calls with the same name and different labels form one family.
   template <class Number>
   void gauge(const char* name, const char* help, Number value, Label label = {}) {
+    if (omits_gauges_) return;
     ClientMetric& metric = add(name, help, MetricType::Gauge, std::move(label));
     metric.gauge.value = static_cast<double>(value);
   }
@@ -54,6 +55,8 @@ class MetricsPage {
       out.bucket.push_back({up_to, static_cast<double>(seen.bounds[i]) * unit});
     }
   }
+  // Makes all further calls of gauge() do nothing.
+  void omit_gauges() { omits_gauges_ = true; }
   [[nodiscard]] std::string text() const {
     return prometheus::TextSerializer().prometheus::Serializer::Serialize(families_);
   }
@@ -69,6 +72,7 @@ class MetricsPage {
   }
 
   std::vector<MetricFamily> families_;
+  bool omits_gauges_ = false;
 };
 
 void add_node(MetricsPage& page, const NodeStats& node) {
@@ -440,7 +444,6 @@ std::string metrics_text(const NodeStats& node, const CommitTimings& timings) {
   if (node.core && node.core->relay) add_relay(page, *node.core->relay);
   if (node.core) add_net(page, node.core->net);
   if (node.core) add_alerts(page, node.core->alert_channels);
-  add_bridges(page, node.bridges);
   page.histogram("commit_duration_seconds", "How long responses waited for their commit.",
                  timings.commit_ns, kNs);
   page.histogram("fsync_duration_seconds", "Duration of each fsync of the write-ahead log.",
@@ -452,11 +455,16 @@ std::string metrics_text(const NodeStats& node, const CommitTimings& timings) {
   page.counter("audit_lines_total", "Lines that were written to the audit trail.",
                node.audit_lines);
   page.counter("audit_lost_total", "Lines of the audit trail that were lost.", node.audit_lost);
-  if (!node.core || !node.core->broker) return page.text();
-  add_state(page, *node.core->broker);
-  add_messages(page, *node.core->broker);
-  add_events(page, node.core->broker->counters);
-  add_limits(page, *node.core->broker);
+  if (!node.core) return page.text();
+  // A standby exports the primary's counters as 0. Prometheus needs that sample to see the increase
+  // between a takeover and the next scrape.
+  if (!node.core->broker) page.omit_gauges();
+  const StatusReport broker = node.core->broker.value_or(StatusReport());
+  add_bridges(page, node.core->broker ? node.bridges : node.core->idle_bridges);
+  add_state(page, broker);
+  add_messages(page, broker);
+  add_events(page, broker.counters);
+  add_limits(page, broker);
   return page.text();
 }
 

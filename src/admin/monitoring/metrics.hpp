@@ -74,7 +74,8 @@ struct CoreStats {
   Milliseconds disk_stalled_for{};
   std::optional<RelayStats> relay{};  // See PairStatus::relay.
   std::vector<AlertChannelStatus> alert_channels{};
-  std::uint64_t set_aside_messages = 0;  // See DivergedService::open_messages().
+  std::uint64_t set_aside_messages = 0;      // See DivergedService::open_messages().
+  std::vector<BridgeReport> idle_bridges{};  // On a standby, the bridges with only their names.
 };
 
 struct NodeStats {

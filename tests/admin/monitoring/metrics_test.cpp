@@ -265,6 +265,21 @@ TEST_CASE("a standby tells of its role, log, link and machine, and not of client
   CHECK(seen.contains("tandemq_resident_memory_bytes"));
 }
 
+TEST_CASE("a standby exports each counter that it will have as the primary") {
+  NodeStats node = complete();
+  node.core->leads = false;
+  node.core->broker.reset();
+  node.core->followers.reset();
+  node.core->idle_bridges.swap(node.bridges);
+  const auto standby = samples(node);
+  for (const auto& sample : samples(complete())) {
+    CAPTURE(sample.first);
+    if (sample.first.find("_total") != std::string::npos) CHECK(standby.contains(sample.first));
+  }
+  CHECK(standby.at("tandemq_messages_dropped_total{reason=\"queue_full\"}") == 0);
+  CHECK_FALSE(standby.contains("tandemq_bridge_up{bridge=\"west\"}"));
+}
+
 TEST_CASE("a core that does not answer leaves what can be told without it") {
   const auto seen = samples(node_with(std::nullopt));
   CHECK(seen.at("tandemq_core_up") == 0);
