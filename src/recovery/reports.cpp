@@ -16,6 +16,13 @@ Json to_json(const StoreInfo& info, Lsn tables_at) {
           {"tables", std::move(tables)}, {"store_bytes", info.disk_bytes}};
 }
 
+Json counts_json(const State& state) {
+  return {{"sessions", state.session_count()},  {"subscriptions", state.subscriptions().size()},
+          {"messages", state.message_count()},  {"queued", state.queued_count()},
+          {"inflight", state.inflight_count()}, {"retained", state.retained_topics().size()},
+          {"wills", state.wills().size()}};
+}
+
 Json to_json(const Verification& verification) {
   Json rows = Json::object();
   for (std::size_t i = 0; i < kTableCount; ++i)

@@ -296,8 +296,16 @@ store info:
   log_bytes: bytes The size of the log.
   tables_at: integer The position in the log up to which the tables are current.
   tables: {object} The tables, by name.
-    rows: integer The estimated number of rows.
+    rows: integer The estimated number of rows, each of which may hold many items.
     bytes: bytes The estimated size.
+  counts?: object The exact contents. A primary includes those of non-persistent sessions.
+    sessions: integer The number of sessions.
+    subscriptions: integer The number of subscriptions.
+    messages: integer The number of stored messages, each of which may be in many queues.
+    queued: integer The number of messages that wait in queues.
+    inflight: integer The number of deliveries that were sent and not acknowledged.
+    retained: integer The number of retained messages.
+    wills: integer The number of wills.
   store_bytes: bytes The size of the store on the disk.
   disk_free_bytes?: bytes The free disk space.
   archived?: integer The position up to which the log is archived.

@@ -19,23 +19,21 @@ namespace {
 Result<Json> show_store(const AdminContext& admin, const Json& arguments) {
   if (arguments.contains("data_dir"))
     return failure("The broker reports only its own store; tandemqctl reads another data_dir.");
-  struct Seen {
-    std::uint64_t bodies = 0;
-    std::uint64_t bodies_bytes = 0;
-    bool disk_low = false;
-  };
-  const auto seen = ask(admin.runner, [](Primary& primary, Instant) {
-    const BrokerContext& context = std::as_const(primary.broker()).context();
-    return Seen{context.state.message_count(), context.state.body_bytes(),
-                context.backpressure.disk_low};
+  const auto in_memory = ask_core(admin.io, [&admin] {
+    Json seen = Json::object();
+    if (admin.data.state) seen["counts"] = counts_json(*admin.data.state);
+    if (const BrokerContext* const context = admin.runner.broker_context()) {
+      seen["disk_low"] = context->backpressure.disk_low;
+      seen["memory"] = {{"bodies", context->state.message_count()},
+                        {"bodies_bytes", context->state.body_bytes()}};
+    }
+    return seen;
   });
   const RocksStore& store = *admin.data.on_disk;
   Json json = to_json(store.info(), tables_at_of(store));
   json["disk_free_bytes"] = free_disk_bytes(admin.data_dir);
   if (admin.archiver != nullptr) json["archived"] = admin.archiver->archived();
-  if (!seen) return json;  // A standby reports only its store.
-  json["disk_low"] = seen->disk_low;
-  json["memory"] = {{"bodies", seen->bodies}, {"bodies_bytes", seen->bodies_bytes}};
+  if (in_memory) json.update(*in_memory);  // The sizes are useful even while the core hangs.
   return json;
 }
 

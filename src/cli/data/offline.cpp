@@ -3,6 +3,7 @@
 #include "base/fmt.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
+#include "recovery/recover.hpp"
 #include "recovery/reports.hpp"
 
 #include <filesystem>
@@ -11,6 +12,8 @@
 
 namespace tandemq {
 namespace {
+
+constexpr std::uint64_t kCountingCacheBytes = 16U << 20U;
 
 Result<StoreReport> show_store(const std::string& directory) {
   RocksOptions options;
@@ -23,6 +26,15 @@ Result<StoreReport> show_store(const std::string& directory) {
   std::error_code error;
   const auto space = std::filesystem::space(directory, error);
   if (!error) report.record["disk_free_bytes"] = space.available;
+  State state;
+  RecoverOptions how;
+  how.message_cache_bytes = kCountingCacheBytes;
+  how.checks_invariants = false;
+  if (recover(**store, state, how).damage.empty()) {
+    report.record["counts"] = counts_json(state);
+  } else {
+    report.findings.emplace_back("the contents cannot be counted; run 'tandemqctl store verify'");
+  }
   return report;
 }
 

@@ -339,5 +339,7 @@ def test_the_store_is_shown_online_and_offline(started):
     one.kill()
     offline = ctl.record("store", "info", data_dir(one))
     assert offline["last_lsn"] == online["last_lsn"]
+    for counts in (online["counts"], offline["counts"]):
+        assert (counts["subscriptions"], counts["messages"], counts["queued"]) == (1, 2, 2)
     assert set(offline["tables"]) >= {"sessions", "queue", "messages"}
     one.start()
