@@ -22,6 +22,7 @@
 #include "config/store_config.hpp"
 
 #include <cstddef>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -74,6 +75,8 @@ struct Config {
   // The keys whose values come from environment variables; set by make_config().
   std::vector<std::string> variable_keys;
   std::vector<std::string> zero_keys{};  // See is_ambiguous_zero(); set by make_config().
+  // The Setting::place of each key that this node sets itself; set by make_config().
+  std::map<std::string, std::string> places{};
 };
 
 // Returns whether a witness is configured: a built-in one, etcd, or a Kubernetes Lease.

@@ -48,7 +48,7 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
            fmt::format("{}: {} was set before, at {}", setting.place, setting.key, last->second)});
       continue;
     }
-    last->second = setting.place;
+    last->second = loaded.config.places[setting.key] = setting.place;
     // A list in a variable or on the command line replaces an earlier list instead of extending it.
     if (is_first) clear_value(loaded.config, *option);
     if (!is_first && setting.key == "listener" && setting.value.empty()) {

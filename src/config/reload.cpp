@@ -20,6 +20,7 @@ Config merged(Config running, const Config& wanted) {
   for (const ConfigOption& option : config_options())
     if (option.reload == ConfigOption::Reload::live) copy_value(wanted, running, option);
   running.zero_keys = wanted.zero_keys;
+  running.places = wanted.places;
   return running;
 }
 

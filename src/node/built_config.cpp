@@ -140,6 +140,7 @@ LocalConfigRef read_local_config(Config config, bool skips_large) {
     local.copies.push_back(std::move(copy));
   }
   for (LocalCopy& copy : local.copies) {
+    if (local.config.places.contains(copy.name)) copy.place = local.config.places.at(copy.name);
     copy.is_variable = is_set_by_variable(local.config, copy.name);
     copy.is_managed = !owner_note(local.config, copy.name).empty() && !copy.is_variable;
     if (copy.name == kPasswordItem && manages_plain_users(local.config))

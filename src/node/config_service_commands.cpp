@@ -182,6 +182,18 @@ std::string_view trim_unchanged(std::string_view content, std::string_view old, 
   return content.substr(0, content.size() - tail);
 }
 
+// Adds a note for each line of this node's settings that the edits of a command override.
+void note_overridden_lines(const std::vector<ItemEdit>& edits, const LocalConfig& local,
+                           ConfigService::Lines& notes) {
+  for (const LocalCopy& copy : local.copies) {
+    if (copy.place.empty() || !is_setting(kind_of_item(copy.name))) continue;
+    const auto edit = std::ranges::find(edits, copy.name, &ItemEdit::name);
+    if (edit != edits.end() && hash_of(edit->content) != copy.hash)
+      notes.push_back(fmt::format("this overrides {} of node {} ({})", copy.name,
+                                  local.config.node_id, copy.place));
+  }
+}
+
 // Removes the edits of items that a tool or a variable owns, and returns a note for each that would
 // have changed something. Fails if the command was only about such items.
 Result<ConfigService::Lines> drop_owned(std::vector<ItemEdit>& edits, const Config& config,
@@ -265,6 +277,8 @@ Result<ConfigRows> ConfigService::change(const View& view, ConfigEdits edits,
   const bool differs = !proposal->edits.empty();
   Lines lines = proposal->setting_lines;
   lines.insert(lines.end(), proposal->file_lines.begin(), proposal->file_lines.end());
+  if (node_of_author(author).empty())
+    note_overridden_lines(proposal->edits, *view.in_force.local, edits.notes);
   auto harm = count_harm(view, *proposal);
   if (!harm) return unchanged(harm.error());
   harm->insert(harm->end(), edits.harm.begin(), edits.harm.end());

@@ -16,6 +16,27 @@
 #include <utility>
 
 namespace tandemq {
+namespace {
+
+// Returns why this node's line of an outdated setting has no effect, or "" if it has no such line.
+std::string unused_line_note(const LocalCopy& setting, const ConfigHistory& history) {
+  if (setting.place.empty()) return {};
+  std::string line = setting.name;
+  std::string active = "the values that 'tandemqctl config show' lists";
+  if (kind_of_item(setting.name) == ItemKind::value) {
+    const ConfigOption& option = *find_option(setting.name);
+    line += fmt::format(" = {}", shown_value(option, *setting.content));
+    active = shown_value(option, *history.content(setting.name));
+  }
+  const ItemChange change = changes_of(history, {setting.name}).back();
+  if (!change.has_author || !change.node.empty())
+    return fmt::format("{} of this node is outdated; version {} has {}", line, history.number(),
+                       active);
+  return fmt::format("{} ({}) is overridden by a command: version {}, by {}, has {}", line,
+                     setting.place, change.version, history.find(change.version)->author, active);
+}
+
+}  // namespace
 
 Result<void> Configuration::open(const Config& config, std::string_view users,
                                  const ConfigEntries& entries, Logger& log) {
@@ -55,13 +76,8 @@ Result<void> Configuration::open(const Config& config, std::string_view users,
   // This log may be behind the primary's, so compare the variables again when it has caught up.
   has_start_edits = !node_.is_alone && std::ranges::any_of(reviewed, &LocalCopy::is_variable);
   if (history.newest() == nullptr) return save();
-  const ItemContents defaults = item_settings(Config());
-  for (const LocalCopy& copy : reviewed) {
-    const auto usual = defaults.find(copy.name);
-    const bool is_set_here = usual == defaults.end() || hash_of(usual->second) != copy.hash;
-    if (const std::string note = outdated_note(copy, history); !note.empty() && is_set_here)
-      log.warn("{}", note);
-  }
+  for (const LocalCopy& copy : reviewed)
+    if (const std::string note = outdated_note(copy, history); !note.empty()) log.warn("{}", note);
   has_start_edits = has_start_edits || !edits || !edits->empty();
   if (!edits) refusal = {edits.error().text, true};
   return save();
@@ -192,17 +208,8 @@ Result<void> Configuration::save() {
 
 std::string outdated_note(const LocalCopy& reviewed, const ConfigHistory& history) {
   if (reviewed.state != LocalCopy::State::outdated || reviewed.inherited) return {};
-  const ItemKind kind = kind_of_item(reviewed.name);
+  if (is_setting(kind_of_item(reviewed.name))) return unused_line_note(reviewed, history);
   const std::string version = fmt::format("version {}", history.number());
-  if (kind == ItemKind::value) {
-    const ConfigOption& option = *find_option(reviewed.name);
-    return fmt::format("{} = {} of this node is outdated; {} has {}", reviewed.name,
-                       shown_value(option, *reviewed.content), version,
-                       shown_value(option, *history.content(reviewed.name)));
-  }
-  if (kind == ItemKind::list)
-    return fmt::format("{} of this node is outdated; 'tandemqctl config show' shows {}",
-                       reviewed.name, version);
   if (reviewed.path.empty() && reviewed.base.empty()) return {};
   if (reviewed.path.empty())
     return fmt::format(

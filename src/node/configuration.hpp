@@ -89,7 +89,7 @@ class Configuration {
 };
 
 // Returns a note for the operator if this node's file or setting is older than the shared
-// configuration. Returns "" otherwise, and for a file that this node has never had.
+// configuration. Returns "" otherwise, and for a file or a line that this node does not have.
 std::string outdated_note(const LocalCopy& reviewed, const ConfigHistory& history);
 
 }  // namespace tandemq

@@ -56,6 +56,7 @@ struct LocalCopy {
   // The active content under the file's former name, until the log has the move; set by review().
   ItemContent inherited{};
   bool is_newcomer = false;  // Whether the item still holds a file that has moved to another name.
+  std::string place{};       // The Setting::place of a setting; empty if this node does not set it.
 };
 std::string_view name_of(LocalCopy::State state);
 

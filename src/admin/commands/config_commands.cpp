@@ -22,9 +22,13 @@ constexpr Command kConfigCommands[] = {
      .effect = Effect::configures,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {flag("changed", "Only settings that differ from their defaults.")},
-     .columns =
-         {{"key", "KEY"}, {"value", "VALUE"}, {"default", "DEFAULT"}, {"changed", "CHANGED"}}},
+     .arguments = {flag("changed",
+                        "Only settings that differ from their defaults, or override a line.")},
+     .columns = {{"key", "KEY"},
+                 {"value", "VALUE"},
+                 {"default", "DEFAULT"},
+                 {"changed", "CHANGED"},
+                 {"overrides", "OVERRIDES"}}},
 
     {.name = "config values",
      .group = Group::internal,

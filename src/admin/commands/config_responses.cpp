@@ -73,6 +73,7 @@ config show:
   value: text The current value.
   default: text The default value.
   changed: boolean Whether the two differ.
+  overrides?: text The place, such as FILE:LINE, where this node sets another value in vain.
   values?: [text] Each value of a setting that can be repeated.
   description: text The explanation from the manual.
   allowed: text The allowed values, for people.

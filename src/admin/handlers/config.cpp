@@ -46,7 +46,11 @@ Result<RowSource> show_config(const AdminContext& admin, const Json& arguments) 
     Json row = setting_row(sources->active, option);
     const std::string value = text_of(row, "value");
     const std::string default_value = default_of(option);
-    if (value == default_value && arguments.value("changed", false)) continue;
+    const auto place = sources->own->places.find(std::string(option.key));
+    const bool overrides = place != sources->own->places.end() && scope_of(option) == "shared" &&
+                           values_of(*sources->own, option) != values_of(sources->active, option);
+    if (overrides) row["overrides"] = place->second;
+    if (value == default_value && !overrides && arguments.value("changed", false)) continue;
     const std::string refusal = setting_refusal(*sources->own, option);
     row.update({{"default", default_value},
                 {"changed", value != default_value},
