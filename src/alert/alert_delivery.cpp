@@ -1,6 +1,7 @@
 #include "alert/alert_delivery.hpp"
 
 #include "alert/alert_text.hpp"
+#include "alert/webhook.hpp"
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
@@ -103,22 +104,28 @@ class CurlTransfer {
   std::array<char, CURL_ERROR_SIZE> error_{};
 };
 
-// Posts `body`, or makes a GET request if it is empty. Follows no redirect, and reports no part of
-// the response's body, which may repeat the URL.
+// Returns a linked list that points into `texts`.
+std::vector<curl_slist> curl_list(std::vector<std::string>& texts) {
+  std::vector<curl_slist> list(texts.size());
+  for (std::size_t i = 0; i < list.size(); ++i)
+    list[i] = {texts[i].data(), i + 1 < list.size() ? &list[i + 1] : nullptr};
+  return list;
+}
+
+// Posts the request, or makes a GET request if its body is empty. Follows no redirect, and reports
+// no part of the response's body, which may repeat the URL.
 AlertOutcome call_url(const CurlLibrary& curl, const AlertConfig& config, const std::string& url,
-                      const std::string& body) {
+                      WebhookRequest request) {
   const std::string agent = fmt::format("tandemq/{}", kVersion);
-  std::string content_type = "Content-Type: application/json";
-  std::string no_expect = "Expect:";
-  curl_slist last_header{no_expect.data(), nullptr};
-  curl_slist headers{content_type.data(), &last_header};
+  request.headers.emplace_back("Expect:");
+  std::vector<curl_slist> headers = curl_list(request.headers);
   CurlTransfer transfer(curl, config, url);
   transfer.set(CURLOPT_USERAGENT, agent.c_str());
   if (is_loopback(parse_web_url(url).value_or(AlertServer()).address.host))
     transfer.set(CURLOPT_PROXY, "");
-  if (!body.empty()) {
-    transfer.set(CURLOPT_HTTPHEADER, &headers);
-    transfer.set(CURLOPT_POSTFIELDS, body.c_str());
+  if (!request.body.empty()) {
+    transfer.set(CURLOPT_HTTPHEADER, headers.data());
+    transfer.set(CURLOPT_POSTFIELDS, request.body.c_str());
   }
   const Result<long> status = transfer.perform();
   if (!status) return {false, status.error().text};
@@ -149,9 +156,7 @@ AlertOutcome send_mail(const CurlLibrary& curl, const AlertConfig& config,
   const std::string url = fmt::format("{}://{}", server->tls ? "smtps" : "smtp",
                                       format_host_port(server->address.host, server->address.port));
   std::vector<std::string> recipients = recipients_of(config);
-  std::vector<curl_slist> list(recipients.size());
-  for (std::size_t i = 0; i < list.size(); ++i)
-    list[i] = {recipients[i].data(), i + 1 < list.size() ? &list[i + 1] : nullptr};
+  std::vector<curl_slist> list = curl_list(recipients);
   const std::string text = mail_text(config, message);
   std::string_view unsent = text;
   std::string refusal;
@@ -193,7 +198,7 @@ AlertOutcome deliver_alert(AlertChannel channel, const AlertConfig& config,
   if (!curl) return {false, curl.error().text};
   if (channel == AlertChannel::mail) return send_mail(*curl, config, message);
   if (channel == AlertChannel::heartbeat) return call_url(*curl, config, config.heartbeat_url, {});
-  return call_url(*curl, config, config.webhook, webhook_body(config, message));
+  return call_url(*curl, config, config.webhook, webhook_request(config.webhook, message));
 }
 
 }  // namespace tandemq

@@ -18,78 +18,11 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kNameInTitleMax = 60;    // Bytes.
-constexpr std::size_t kChatAlertsMax = 10;     // Chat services limit the size of a message.
 constexpr std::size_t kEncodedWordBytes = 39;  // A line with encoded words may have 76 characters.
 constexpr std::size_t kBase64LineBytes = 57;
 
 std::string short_name(std::string_view name) {
   return excerpt(sanitize(name), kNameInTitleMax);
-}
-
-// Returns a paragraph for each of the first `shown_max` alerts, and a last one about the sender.
-std::vector<std::string> paragraphs_of(const AlertMessage& message, std::size_t shown_max) {
-  std::vector<std::string> paragraphs;
-  std::uint64_t omitted = message.omitted;
-  for (const Alert& one : message.alerts) {
-    // A failover is never left out.
-    if (paragraphs.size() >= shown_max && !one.kind.empty()) {
-      ++omitted;
-      continue;
-    }
-    std::string text = fmt::format("{} ({})\n{}{}", title_of(one), format_time(one.at),
-                                   one.event == Alert::Event::resolved ? "The problem was: " : "",
-                                   sanitize(one.finding));
-    if (!one.remedy.empty()) text += "\n" + sanitize(one.remedy);
-    paragraphs.push_back(std::move(text));
-  }
-  if (omitted > 0)
-    paragraphs.push_back(fmt::format("And {} more: see 'tandemqctl problems --all'.", omitted));
-  paragraphs.push_back(fmt::format("Sent by node {} of the MQTT broker '{}'.", message.node,
-                                   short_name(message.cluster)));
-  return paragraphs;
-}
-
-// Disarms mentions and links with a label: <!channel> and <URL|label> in Slack, @channel and
-// [label](URL) in Markdown.
-std::string chat_text(std::string_view text) {
-  constexpr std::string_view kZeroWidthSpace = "\xE2\x80\x8B";
-  std::string escaped;
-  for (const char c : text) {
-    if (c == '&' || c == '<' || c == '>') {
-      escaped += c == '&' ? "&amp;" : c == '<' ? "&lt;" : "&gt;";
-      continue;
-    }
-    escaped += c;
-    if (c == '@' || c == ']') escaped += kZeroWidthSpace;
-  }
-  return escaped;
-}
-
-// The workflows of Teams ignore `text`, and show only an Adaptive Card.
-bool is_teams_workflow(const std::string& url) {
-  const std::string host = to_lower(parse_web_url(url).value_or(AlertServer()).address.host);
-  return host.ends_with(".logic.azure.com") || host.ends_with(".api.powerplatform.com");
-}
-
-Json teams_attachment(const std::string& text) {
-  const Json block{{"type", "TextBlock"}, {"text", text}, {"wrap", true}};
-  const Json card{{"type", "AdaptiveCard"}, {"version", "1.2"}, {"body", Json::array({block})}};
-  return Json{{"contentType", "application/vnd.microsoft.card.adaptive"}, {"content", card}};
-}
-
-// Returns valid UTF-8 as the value of a header: as it is, or as encoded words (RFC 2047).
-std::string header_text(std::string_view text) {
-  const auto is_plain = [](char c) { return c >= ' ' && c < '\x7F'; };
-  if (std::ranges::all_of(text, is_plain) && text.find("=?") == std::string_view::npos)
-    return std::string(text);
-  std::string words;
-  while (!text.empty()) {
-    std::size_t size = std::min(text.size(), kEncodedWordBytes);
-    while (size < text.size() && (static_cast<unsigned char>(text[size]) & 0xC0U) == 0x80U) --size;
-    append_item(words, fmt::format("=?UTF-8?B?{}?=", encode_base64(text.substr(0, size))), "\r\n ");
-    text.remove_prefix(size);
-  }
-  return words;
 }
 
 // Formats a time as in RFC 5322: "21 Nov 2026 10:00:00 +0000".
@@ -146,23 +79,41 @@ Json to_json(const Alert& alert) {
   return json;
 }
 
-std::string webhook_body(const AlertConfig& config, const AlertMessage& message) {
-  const std::string text = chat_text(join(paragraphs_of(message, kChatAlertsMax), "\n\n"));
-  Json alerts = Json::array();
-  for (const Alert& one : message.alerts) alerts.push_back(to_json(one));
-  Json body{{"text", text},
-            {"title", title_of(message)},
-            {"id", message.id},
-            {"cluster", message.cluster},
-            {"node", message.node},
-            {"at", message.at.ms},
-            {"alerts", std::move(alerts)},
-            {"omitted", message.omitted}};
-  if (is_teams_workflow(config.webhook)) {
-    body["type"] = "message";
-    body["attachments"] = Json::array({teams_attachment(text)});
+std::vector<std::string> paragraphs_of(const AlertMessage& message, std::size_t shown_max) {
+  std::vector<std::string> paragraphs;
+  std::uint64_t omitted = message.omitted;
+  for (const Alert& one : message.alerts) {
+    // A failover is never left out.
+    if (paragraphs.size() >= shown_max && !one.kind.empty()) {
+      ++omitted;
+      continue;
+    }
+    std::string text = fmt::format("{} ({})\n{}{}", title_of(one), format_time(one.at),
+                                   one.event == Alert::Event::resolved ? "The problem was: " : "",
+                                   sanitize(one.finding));
+    if (!one.remedy.empty()) text += "\n" + sanitize(one.remedy);
+    paragraphs.push_back(std::move(text));
   }
-  return json_text(body);
+  if (omitted > 0)
+    paragraphs.push_back(fmt::format("And {} more: see 'tandemqctl problems --all'.", omitted));
+  paragraphs.push_back(fmt::format("Sent by node {} of the MQTT broker '{}'.", message.node,
+                                   short_name(message.cluster)));
+  return paragraphs;
+}
+
+std::string header_text(std::string_view text, std::string_view separator) {
+  const auto is_plain = [](char c) { return c >= ' ' && c < '\x7F'; };
+  if (std::ranges::all_of(text, is_plain) && text.find("=?") == std::string_view::npos)
+    return std::string(text);
+  std::string words;
+  while (!text.empty()) {
+    std::size_t size = std::min(text.size(), kEncodedWordBytes);
+    while (size < text.size() && (static_cast<unsigned char>(text[size]) & 0xC0U) == 0x80U) --size;
+    append_item(words, fmt::format("=?UTF-8?B?{}?=", encode_base64(text.substr(0, size))),
+                separator);
+    text.remove_prefix(size);
+  }
+  return words;
 }
 
 std::string mail_text(const AlertConfig& config, const AlertMessage& message) {
@@ -171,7 +122,8 @@ std::string mail_text(const AlertConfig& config, const AlertMessage& message) {
       "Auto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\n"
       "Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: base64\r\n\r\n",
       mail_date(message.at), config.from, join(recipients_of(config), ",\r\n "),
-      header_text(title_of(message)), message.id, config.from.substr(config.from.find('@')));
+      header_text(title_of(message), "\r\n "), message.id,
+      config.from.substr(config.from.find('@')));
   const std::string text = join(paragraphs_of(message, SIZE_MAX), "\n\n");
   std::string body;
   for (const std::string_view line : split_lines(text)) body.append(line).append("\r\n");

@@ -12,9 +12,9 @@ constexpr std::array<std::string_view, 3> kMailTlsModes = {"auto", "required", "
 constexpr ConfigOption kAlertOptions[] = {
     {"alert.webhook", [](Config& c) -> ConfigField { return &c.alert.webhook; }, secret_text(),
      kLive,
-     "An http:// or https:// URL to which alerts are posted as JSON, such as an incoming webhook "
-     "of Slack, Mattermost or Teams. The URL is a secret, and is never shown. See "
-     "docs/guides/alerts.md."},
+     "An http:// or https:// URL to which alerts are posted: that of Slack, Mattermost, Teams, "
+     "Discord, Google Chat, Telegram, Gotify, ntfy or your own service. The URL determines the "
+     "format. It is a secret, and is never shown. See docs/guides/alerts.md."},
     {"alert.heartbeat_url", [](Config& c) -> ConfigField { return &c.alert.heartbeat_url; },
      secret_text(), kLive,
      "A URL that the primary requests every minute while it serves clients. The service behind it "
