@@ -8,10 +8,11 @@ groups:
   - name: tandemq
     interval: 10s
     rules:
-      # If both machines are dead, `up` is the only metric left.
+      # If both machines are dead, `up` is the only metric left. In Kubernetes even that
+      # disappears with the pods, so the rule remembers a pair for a day.
       - alert: TandemqNoPrimary
         expr: >-
-          group by (pair) (up{job="tandemq"})
+          group by (pair) (max_over_time(up{job="tandemq"}[1d]))
           unless group by (pair) (tandemq_role{role="primary"} == 1)
         for: 30s
         labels: {severity: critical}
@@ -167,9 +168,12 @@ groups:
             The deepest queue has {{ $value }} messages. A full queue drops messages or blocks
             publishers, according to limits.queue_full. To see the clients, run: tandemqctl doctor
 
+      # increase() misses the drops between the start of a node and its first scrape.
       - alert: TandemqMessagesDropped
         expr: >-
           increase(tandemq_messages_dropped_total{reason=~"queue_full|disk_full"}[5m]) > 0
+          or tandemq_messages_dropped_total{reason=~"queue_full|disk_full"} > 0
+          and on (pair, instance) tandemq_uptime_seconds < 300
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.pair }}: messages are lost ({{ $labels.reason }})"

@@ -15,12 +15,32 @@ const one = (metric, labels = '') => `${metric}{${PAIR}${labels && `,${labels}`}
 const rate = (metric, labels) => `rate(${one(metric, labels)}[$__rate_interval])`;
 const quantile = (part, metric, by) =>
   `histogram_quantile(${part}, sum by (${by}) (${rate(`${metric}_bucket`)}))`;
+// The standby exports the counters too, so a chart adds up both nodes.
+const total = (metric, by = 'pair') => `sum by (${by}) (${rate(metric)})`;
+const least = (metric) => `min by (pair) (${one(metric)})`;
 
-// A panel; `queries` are pairs of a legend and an expression.
+// PAIRS is 1 for each pair, even if its targets have gone, as the pods of Kubernetes do.
+const PAIRS = `group by (pair) (max_over_time(${one('up', 'job="tandemq"')}[1d]))`;
+const PRIMARY = `(${one('tandemq_role', 'role="primary"')} == 1)`;
+const PRIMARIES = `count by (pair) ${PRIMARY}`;
+const SINGLE = `(${PRIMARIES} unless ${least('tandemq_peer_connected')})`;
+// One node can report that a flag is 0. A 1 needs both nodes, exactly one of which is the primary.
+const agreed = (flag) => `${flag} == 0 or (${flag} and ${PRIMARIES} == 1 `
+  + `and count by (pair) (${one('tandemq_peer_connected')} == 1) > 1)`;
+// increase() misses the drops before a node's first scrape, so a new primary's counter counts too.
+const DROPS = one('tandemq_messages_dropped_total', 'reason=~"queue_full|disk_full"');
+const LOST = `sum by (pair) (increase(${DROPS}[24h]) > 0 or ${DROPS} > 0 `
+  + `and on (pair, instance) ${one('tandemq_uptime_seconds')} < 86400) or 0 * ${PRIMARIES}`;
+
+// A panel; `queries` are pairs of a legend and an expression. The query of a tile is about the
+// present: over a range, it would show the last value of a node that has since died.
 function panel(builder, title, about, queries, width, height) {
   builder.title(title).description(about).datasource(SOURCE).span(width).height(height);
-  queries.forEach(([legend, expression], at) => builder.withTarget(new DataqueryBuilder()
-    .refId(String.fromCharCode(65 + at)).datasource(SOURCE).expr(expression).legendFormat(legend)));
+  queries.forEach(([legend, expression], at) => {
+    const query = new DataqueryBuilder().refId(String.fromCharCode(65 + at)).datasource(SOURCE)
+      .expr(expression).legendFormat(legend);
+    builder.withTarget(builder instanceof Stat ? query.instant() : query);
+  });
   return builder;
 }
 
@@ -29,19 +49,21 @@ const limits = (...steps) => new ThresholdsConfigBuilder().mode(ThresholdsMode.A
 const words = (options) => [{ type: MappingType.ValueToText, options: Object.fromEntries(
   Object.entries(options).map(([value, text]) => [value, { text }])) }];
 
-// One value in large letters. What is not there is as bad as what is wrong.
-function stat(title, about, query, steps, legend = '') {
-  return panel(new Stat(), title, about, [[legend, query]], 4, 4)
+// One value for each pair, in large letters. A pair without a value gets -1, which is red, as is
+// everything else below the first of the `steps`.
+function stat(title, about, query, steps, { texts = {}, legend = '{{pair}}' } = {}) {
+  return panel(new Stat(), title, about, [[legend, `${query} or on (pair) -${PAIRS}`]], 4, 4)
     .colorMode(BigValueColorMode.Value).graphMode(BigValueGraphMode.None)
-    .reduceOptions(new ReduceDataOptionsBuilder().calcs(['lastNotNull']))
-    .thresholds(limits(...steps));
+    .reduceOptions(new ReduceDataOptionsBuilder().calcs(['last']))
+    .thresholds(limits([null, 'red'], ...steps))
+    .mappings(words({ ...texts, '-1': 'unknown' })).noValue('unknown');
 }
 
 function chart(title, about, unit, ...queries) {
   return panel(new Series(), title, about, queries, 12, 8).unit(unit).min(0).fillOpacity(8);
 }
 
-const GOOD = [[null, 'red'], [1, 'green']];
+const GOOD = [[1, 'green']];
 export const board = new DashboardBuilder('tandemq')
   .uid('tandemq').tags(['mqtt', 'tandemq']).timezone('browser').refresh('10s').editable()
   .time({ from: 'now-6h', to: 'now' }).tooltip(DashboardCursorSync.Crosshair)
@@ -52,44 +74,44 @@ export const board = new DashboardBuilder('tandemq')
   .annotation(new AnnotationQueryBuilder().name('New primary').datasource(SOURCE).iconColor('orange')
     .enable(true).expr(`max by (pair) (changes(${one('tandemq_term')}[1m])) > 0`))
 
-  .withPanel(stat('Primary', 'The node that serves the clients.',
-    `${one('tandemq_role', 'role="primary"')} == 1`, GOOD, '{{instance}}')
-    .textMode(BigValueTextMode.Name).noValue('No node'))
+  .withPanel(stat('Primary', 'The node that serves the clients. Two primaries are red.',
+    `${PRIMARY} / on (pair) group_left () ${PRIMARIES} `
+    + `or on (pair) label_replace(0 * ${PAIRS}, "instance", "No node", "", "")`, GOOD,
+    { legend: '{{instance}}' }).textMode(BigValueTextMode.Name))
   .withPanel(stat('If a node fails now', 'Whether the clients keep a broker. To see why not, run: '
-    + 'tandemqctl doctor', `min by (pair) (${one('tandemq_serves_if_peer_dies')})`, GOOD)
-    .mappings(words({ 0: 'no node takes over', 1: 'the other one serves' })).noValue('unknown'))
+    + 'tandemqctl doctor',
+  `${agreed(`${least('tandemq_serves_if_peer_dies')} * ${least('tandemq_standby_ready')}`)} or 0 * ${SINGLE}`,
+  GOOD, { texts: { 0: 'no node takes over', 1: 'the other one serves' } }))
   .withPanel(stat('Standby', 'Whether acknowledged messages are on both nodes.',
-    `min by (pair) (${one('tandemq_peer_in_sync')})`, GOOD)
-    .mappings(words({ 0: 'not in sync', 1: 'in sync' })).noValue('none'))
+    `${agreed(least('tandemq_peer_in_sync'))} or -2 * group by (pair) ${SINGLE}`, GOOD,
+    { texts: { '-2': 'none', 0: 'not in sync', 1: 'in sync' } }))
   .withPanel(stat('Connections', 'Of those that are possible.',
-    `${one('tandemq_connections')} / ${one('tandemq_connections_max')}`,
-    [[null, 'green'], [0.85, 'red']]).unit('percentunit'))
+    `max by (pair) (${one('tandemq_connections')} / ${one('tandemq_connections_max')})`,
+    [[0, 'green'], [0.85, 'red']]).unit('percentunit'))
   .withPanel(stat('Problems', 'To see clients, causes and remedies, run: tandemqctl problems',
-    `sum by (pair) (${one('tandemq_problems')})`, [[null, 'green'], [1, 'orange']]))
+    `sum by (pair) (${one('tandemq_problems')})`, [[0, 'green'], [1, 'orange']]))
   .withPanel(stat('Lost in 24 hours', 'Deliveries that did not happen because a queue or a disk was '
-    + 'full. To see them, run: tandemqctl drops', 'sum by (pair) (increase('
-    + `${one('tandemq_messages_dropped_total', 'reason=~"queue_full|disk_full"')}[24h]))`,
-  [[null, 'green'], [1, 'red']]).decimals(0))
+    + 'full. To see them, run: tandemqctl drops', LOST, [[0, 'green'], [1, 'red']]).decimals(0))
 
   .withRow(new RowBuilder('Clients'))
   .withPanel(chart('Connections', 'Clients that are connected, and sessions with those that are away.',
     'short', ['connected', one('tandemq_connections')], ['sessions', one('tandemq_sessions')]))
   .withPanel(chart('Connects a second', 'Many refused connections mean wrong passwords or an attack, '
     + 'many takeovers that two clients share an identifier.', 'cps',
-  ['accepted', rate('tandemq_connections_accepted_total')],
-  ['refused', rate('tandemq_connections_refused_total')],
-  ['takeovers', rate('tandemq_session_takeovers_total')]))
+  ['accepted', total('tandemq_connections_accepted_total')],
+  ['refused', total('tandemq_connections_refused_total')],
+  ['takeovers', total('tandemq_session_takeovers_total')]))
   .withPanel(chart('Messages from clients', '', 'mps',
-    ['QoS {{qos}}', rate('tandemq_messages_received_total')])
+    ['QoS {{qos}}', total('tandemq_messages_received_total', 'pair, qos')])
     .stacking(new StackingConfigBuilder().mode(StackingMode.Normal)))
   .withPanel(chart('Messages to clients', '', 'mps',
-    ['QoS {{qos}}', rate('tandemq_messages_sent_total')])
+    ['QoS {{qos}}', total('tandemq_messages_sent_total', 'pair, qos')])
     .stacking(new StackingConfigBuilder().mode(StackingMode.Normal)))
   .withPanel(chart('Waiting messages', 'To see the clients, run: tandemqctl queue list', 'short',
     ['all queues', one('tandemq_queued_messages')],
     ['deepest queue', one('tandemq_deepest_queue_messages')]))
   .withPanel(chart('Messages not delivered', 'To see clients and topics, run: tandemqctl drops',
-    'mps', ['{{reason}}', `${rate('tandemq_messages_dropped_total')} > 0`]))
+    'mps', ['{{reason}}', `${total('tandemq_messages_dropped_total', 'pair, reason')} > 0`]))
   .withPanel(chart('Problems by kind', 'To see what to do, run: tandemqctl problems', 'short',
     ['{{kind}}', `${one('tandemq_problems')} > 0`]))
   .withPanel(chart('Bridges: waiting messages', 'Messages that the other site has not acknowledged.',

@@ -83,6 +83,29 @@ tests:
         eval_time: 18m
         exp_samples: []
 
+  - name: a pair whose targets have disappeared has no primary
+    interval: 15s
+    input_series:
+      - {series: 'up{job="tandemq", pair="p", instance="a"}', values: 1x19 stale}
+      - {series: 'tandemq_role{pair="p", instance="a", role="primary"}', values: 1x19 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="TandemqNoPrimary"}', value: 1}]
+
+  - name: drops before the first scrape of a node raise an alert, and the alert ends
+    interval: 15s
+    input_series:
+      - {series: 'tandemq_messages_dropped_total{instance="a", reason="queue_full"}', values: 500x40}
+      - {series: 'tandemq_uptime_seconds{instance="a"}', values: 3+15x40}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples: [{labels: '{alertname="TandemqMessagesDropped"}', value: 1}]
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: []
+
   # The nodes lose each other at minute 5, and meet again at 10.
   - name: both nodes lead
     interval: 15s

@@ -16,6 +16,7 @@ from support.ports import free_port
 from support.wait import TIMEOUT_S, wait_until
 
 FOR_S = 3  # Instead of a minute.
+BOARD = json.loads((ROOT / "etc/grafana/tandemq.json").read_text())
 
 
 class Prometheus:
@@ -38,16 +39,44 @@ class Prometheus:
              f"--web.listen-address={self.url.removeprefix('http://')}"],
             stderr=subprocess.DEVNULL)
 
-    def ask(self, query):
-        """The values by the first label of each; none while Prometheus starts."""
+    def series(self, query):
+        """Returns the result of an instant query, which is empty while Prometheus starts."""
         words = urllib.parse.urlencode({"query": query})
         try:
             with urllib.request.urlopen(f"{self.url}/api/v1/query?{words}",
                                         timeout=TIMEOUT_S) as answer:
-                found = json.load(answer)["data"]["result"]
+                return json.load(answer)["data"]["result"]
         except OSError:
-            return {}
-        return {next(iter(one["metric"].values()), ""): one["value"][1] for one in found}
+            return []
+
+    def ask(self, query):
+        """Returns the values by the first label of each."""
+        return {next(iter(one["metric"].values()), ""): one["value"][1]
+                for one in self.series(query)}
+
+    def tile(self, panel):
+        """Returns the colour and the text that Grafana would show for each series of a tile."""
+        (target,) = panel["targets"]
+        assert target["instant"] and not target["range"]
+        style = panel["fieldConfig"]["defaults"]
+        shown = []
+        for one in self.series(target["expr"].replace("$pair", ".*")):
+            value = one["value"][1]
+            colours = [step["color"] for step in style["thresholds"]["steps"]
+                       if step["value"] is None or float(value) >= step["value"]]
+            text = style["mappings"][0]["options"].get(value, {"text": value})["text"]
+            if panel["options"]["textMode"] == "name":
+                text = one["metric"]["instance"]
+            shown.append(f"{colours[-1]} {text}")
+        return ", ".join(shown)
+
+    def await_tiles(self, *patterns):
+        """Waits until the tiles match these regular expressions, from left to right."""
+        def tiles():
+            return " | ".join(self.tile(one) for one in BOARD["panels"] if one["type"] == "stat")
+
+        wait_until(lambda: re.fullmatch(r" \| ".join(patterns), tiles()), f"the tiles {patterns}",
+                   tiles)
 
     def fired(self, within="2s"):
         query = f'group by (alertname) (count_over_time(ALERTS{{alertstate="firing"}}[{within}]))'
@@ -100,6 +129,56 @@ def test_a_switchover_is_silent_and_what_goes_wrong_is_not(pair, tmp_path):
         prometheus.stop()
 
 
+def test_the_tiles_of_the_board_are_true_in_each_state_of_the_pair(pair, daemon, tmp_path):
+    ports = {"a": free_port(), "b": free_port()}
+    token = write_secret(tmp_path / "token")
+    one = pair("--limits.max_queued_messages=10", "--limits.queue_full=drop_newest",
+               f"--admin.http_token_file={token}", policy="heartbeat",
+               own=lambda name: [f"--admin.http=127.0.0.1:{ports[name]}"])
+    one.await_sync()
+    first, second = one.primary, one.standby
+    with one.connected(client_id="away", clean=False, props={"session_expiry": 3600}) as away:
+        away.subscribe(("t", 1))
+        away.disconnect()
+    leads = {node: f"green 127.0.0.1:{ports[node.name]}" for node in one.nodes}
+    # A busy machine may have problems of its own, such as a slow disk.
+    any_problems, lost = r"(green|orange) \d+", r"red [\d.]+"
+    whole = ("green the other one serves", "green in sync", "green 0", any_problems)
+    alone = ("red no node takes over", "red not in sync", "green 0", r"orange \d+")
+    prometheus = Prometheus(tmp_path, ports, token)
+    try:
+        prometheus.await_tiles(leads[first], *whole, "green 0")
+        one.switch_over(first)
+        prometheus.await_tiles(leads[second], *whole, "green 0")
+        first.kill()
+        prometheus.await_tiles(leads[second], *alone, "green 0")
+        second.kill()
+        prometheus.await_tiles("red No node", *["red unknown"] * 5)
+
+        first.launch()
+        second.launch()
+        one.find_primary()
+        one.await_sync()
+        victim, survivor = one.primary, one.standby
+        prometheus.await_tiles(leads[victim], *whole, "green 0")
+        drops = 'tandemq_messages_dropped_total{reason="queue_full"}'
+        one.until(lambda: len(prometheus.series(f"{drops} == 0")) == 2, "a 0 from each role")
+        victim.kill()
+        one.await_takeover()
+        with one.connected() as publisher:
+            for _ in range(30):
+                publisher.publish("t", "x", 1)
+        prometheus.await_tiles(leads[survivor], *alone, lost)
+        one.until(lambda: "MessagesDropped" in prometheus.fired(), "the alert about the drops")
+
+        survivor.kill()
+        daemon(f"--admin.http=127.0.0.1:{ports[first.name]}", f"--admin.http_token_file={token}")
+        prometheus.await_tiles(leads[first], "red no node takes over", "red none", "green 0",
+                               any_problems, lost)
+    finally:
+        prometheus.stop()
+
+
 def test_the_board_and_the_documentation_name_what_a_pair_exports(pair, tmp_path):
     """The witness has its metrics only where there is one (test_net_witness.py)."""
     require(PING)  # For the gateway.
@@ -123,8 +202,7 @@ def test_the_board_and_the_documentation_name_what_a_pair_exports(pair, tmp_path
     one.await_sync()
     with one.primary.connected(wire.V5, "$sink/archive", props={"session_expiry": 3600}) as sink:
         sink.subscribe(("hall/#", 1))
-    board = json.loads((ROOT / "etc/grafana/tandemq.json").read_text())
-    sources = [*board["annotations"]["list"], *(target for panel in board["panels"]
+    sources = [*BOARD["annotations"]["list"], *(target for panel in BOARD["panels"]
                                                 for target in panel.get("targets", ()))]
     queries = [source["expr"].replace("$__rate_interval", "5m").replace("$pair", ".*")
                for source in sources]
