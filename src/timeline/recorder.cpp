@@ -60,8 +60,13 @@ bool Recorder::add_to_sum(std::uint64_t key, const Entry& entry) {
   sum.count += entry.count;
   sum.last = std::max(end_of(sum), end_of(entry));
   sum.at = std::min(sum.at, entry.at);
-  sum.text = entry.text;
-  sum.data = entry.data;
+  std::size_t& used = bytes_[static_cast<std::size_t>(entry.kind)];
+  if (used < kSubjectBytesMax) {
+    const std::size_t before = sum.text.capacity() + sum.data.capacity();
+    sum.text = entry.text;
+    sum.data = entry.data;
+    used += sum.text.capacity() + sum.data.capacity() - before;
+  }
   for (const auto field : {&Entry::subject, &Entry::topic, &Entry::code}) {
     if (sum.*field == entry.*field) continue;
     (sum.*field).clear();

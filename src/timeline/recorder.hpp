@@ -3,8 +3,8 @@
 // - Drops and denials with the same subject, topic and code are always summed.
 // - A client that has many entries of one kind gets one more sum for each code.
 // - A kind that has used up its memory gets one more sum for each code, over all subjects.
-// A sum has the text and data of its last event. If its events differ in the subject, the topic
-// or the code, that field is empty, and so are the text and the data.
+// A sum has the text and data of its last event that fitted. If its events differ in the subject,
+// the topic or the code, that field is empty, and so are the text and the data.
 // Pure; core thread.
 #pragma once
 
