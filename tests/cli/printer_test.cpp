@@ -12,10 +12,13 @@ constexpr Instant kNow{1'700'000'000'000};
 
 TEST_CASE("a list is printed when it is whole, with its titles even if it is empty") {
   Printer printer(*find_command("config show"), false, false);
-  CHECK(printer.add_line(R"({"key":"a","value":"1","default":"1","changed":false})", kNow).empty());
+  CHECK(printer
+            .add_line(R"({"key":"a","value":"1","default":"1","changed":false,"overrides":"f:1"})",
+                      kNow)
+            .empty());
   CHECK(printer.finish(true, kNow) ==
-        "KEY  VALUE  DEFAULT  CHANGED\n"
-        "a    1      1        no\n");
+        "KEY  VALUE  DEFAULT  CHANGED  OVERRIDES\n"
+        "a    1      1        no       f:1\n");
   Printer empty(*find_command("config reload"), false, false);
   CHECK(empty.finish(true, kNow) == "CHANGE\n");
   Printer broken(*find_command("config reload"), false, false);

@@ -213,6 +213,23 @@ def test_a_tool_that_reaches_the_second_node_late_brings_no_user_back(plant, tmp
     assert not logs_in(a, "dora") and len(versions(a)) == 3
 
 
+def test_only_a_line_that_exists_is_called_overridden_or_outdated(plant):
+    a, b, key = plant.a, plant.b, "limits.max_inflight"
+    append(plant.file(a, "tandemq.conf"), f"{key} = 7\n")
+    place = f"tandemq.conf:{len(plant.file(a, 'tandemq.conf').read_text().splitlines())}"
+    reload(a)
+    assert place in ctl_of(a).text("config", "set", key, "100")  # This is the default.
+    assert "overrides" not in ctl_of(a).text("config", "set", "alert.delay_s", "9")
+    assert place in ctl_of(a).text("config", "show", "--changed")
+    for text in (reload(a), ctl_of(a).text("config", "diff")):
+        assert f"{place}) is overridden by a command" in text and "alert.delay_s" not in text
+
+    plant.pair.until(lambda: value(b, "alert.delay_s") == "9", "b to have the newest version")
+    append(plant.file(b, "tandemq.conf"), f"{key} = 8\n")
+    assert "outdated" not in reload(b)
+    assert f"{key} = 7 of this node is outdated" in reload(a)
+
+
 def test_settings_are_shared_and_an_edit_applies_at_a_start_too(plant):
     a, b = plant.a, plant.b
     append(plant.file(a, "tandemq.conf"), "limits.max_inflight = 7\nlog.level = debug\n")
@@ -220,7 +237,7 @@ def test_settings_are_shared_and_an_edit_applies_at_a_start_too(plant):
     b.restart()
     plant.pair.await_sync()
     assert (value(b, "limits.max_inflight"), value(b, "log.level")) == ("7", "info")
-    assert "limits.max_inflight = 100 of this node is outdated" in reload(b)
+    assert "limits.max_inflight" not in reload(b)  # No file of b has such a line.
 
     append(plant.file(b, "tandemq.conf"), "limits.max_inflight = 8\n")
     b.restart()
