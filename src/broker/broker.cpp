@@ -21,6 +21,7 @@
 #include "broker/messages/share.hpp"
 #include "broker/messages/subscribe.hpp"
 #include "broker/telemetry/audit.hpp"
+#include "broker/telemetry/client_events.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 #include "broker/telemetry/sys.hpp"
 #include "topic/name.hpp"
@@ -270,7 +271,7 @@ void Broker::disconnect_clients(Instant now, Effects& effects) {
   Step step(context_, now, effects);
   context_.clients.connections.for_each([&](Connection& connection) {
     if (connection.phase == ConnectionPhase::closing) return;
-    audit_end(step, connection, reason, "the server stops");
+    report_shutdown(step, connection, reason);
     if (connection.phase == ConnectionPhase::ready && connection.is_v5())
       send_disconnect(step, connection, reason, "the server stops");
     leave_session_open(step, connection);

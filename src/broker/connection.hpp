@@ -108,14 +108,15 @@ struct Connection {
   std::uint8_t quick_follow_ups : 2 = 0;
   // The value of Step::gathers at the last output that waited for a record.
   bool is_gathered : 1 = false;
-  bool blocked : 1 = false;      // The publisher waits for room in a queue or on the disk.
-  bool read_paused : 1 = false;  // Reading is paused because too much is parked.
-  bool will_set : 1 = false;     // The State holds a will of this connection.
-  bool page_sent : 1 = true;     // No page waits to reach the kernel, see pace().
-  bool held : 1 = false;         // Reading is paused because memory is short.
-  bool hung_up : 1 = false;      // The client closed its side before CONNACK.
-  bool refused : 1 = false;      // A refusal is being delayed; further packets are ignored.
-  bool fetching : 1 = false;     // The connection is in OngoingWork::fetching or fetch_retry.
+  bool blocked : 1 = false;       // The publisher waits for room in a queue or on the disk.
+  bool read_paused : 1 = false;   // Reading is paused because too much is parked.
+  bool will_set : 1 = false;      // The State holds a will of this connection.
+  bool page_sent : 1 = true;      // No page waits to reach the kernel, see pace().
+  bool held : 1 = false;          // Reading is paused because memory is short.
+  bool hung_up : 1 = false;       // The client closed its side before CONNACK.
+  bool refused : 1 = false;       // A refusal is being delayed; further packets are ignored.
+  bool fetching : 1 = false;      // The connection is in OngoingWork::fetching or fetch_retry.
+  bool asks_service : 1 = false;  // The login is checked by auth.http_url.
   mqtt::QoS plain_qos : 2 = mqtt::QoS::at_most_once;  // The QoS of plain_count.
   CommitLevel held_level{};  // The commit level that held_until must reach.
   CommitLevel ack{};         // The level of PUBACK and PUBREC, unless the topic has a rule.

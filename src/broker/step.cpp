@@ -2,10 +2,10 @@
 
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
+#include "base/text.hpp"
 #include "broker/bridging/site.hpp"
 #include "broker/messages/message_identity.hpp"
 #include "mqtt/encode.hpp"
-#include "topic/name.hpp"
 
 #include <type_traits>
 #include <utility>
@@ -148,8 +148,10 @@ void Step::watch(Instant at, const Due& due) {
   context.deadlines.timers.set(at, due);
 }
 
-void Step::drop(DropReason reason, std::string_view client_id, const MessageRef& message) {
-  note_drop(reason, 1, client_id, message ? std::string_view(message->topic) : std::string_view());
+void Step::drop(DropReason reason, std::string_view client_id, const MessageRef& message,
+                std::string_view cause) {
+  note_drop(reason, 1, client_id, message ? std::string_view(message->topic) : std::string_view(),
+            cause);
   if (!message) return;
   const std::string& prefix = context.policy.config.mqtt.dead_letter_topic;
   if (!prefix.empty() && !message->topic.starts_with(prefix + "/"))
@@ -171,10 +173,6 @@ void Step::record_event(HistoryKind kind, SessionId session, mqtt::ReasonCode re
   const HistoryText kept = context.telemetry.history.put_text(text);
   const auto detail = static_cast<std::uint8_t>(reason);
   fill(context.telemetry.history.append(), now, {}, kept, lsn(), session, 0, kind, detail, {});
-  if (kind > HistoryKind::ended || session == SessionId::none) return;
-  const bool is_text = kind != HistoryKind::ended;  // The text of `ended` is the client id.
-  context.telemetry.notes.connections.add(state.session(session)->client_id, now, kind, detail,
-                                          is_text ? text : std::string_view());
 }
 
 void Step::record_event(HistoryKind kind, SessionId session, mqtt::ReasonCode reason,
@@ -209,7 +207,7 @@ void Step::begin_routing(const Message& message, SessionId publisher, std::uint1
 }
 
 void Step::note_drop(DropReason reason, std::uint32_t count, std::string_view client_id,
-                     std::string_view topic) {
+                     std::string_view topic, std::string_view cause) {
   const Session* session = state.find_session(client_id);
   const auto detail = static_cast<std::uint8_t>(reason);
   HistoryEvent& last = context.telemetry.history.last();
@@ -222,9 +220,22 @@ void Step::note_drop(DropReason reason, std::uint32_t count, std::string_view cl
     fill(context.telemetry.history.append(), now, {}, text, lsn(), session->id, count - 1,
          HistoryKind::dropped, detail, {});
   }
-  context.telemetry.drops.add({0, now, reason, count, excerpt(client_id), excerpt(topic),
-                               session == nullptr ? SessionId::none : session->id,
-                               reason == DropReason::refused && !is_valid_name(topic)});
+  const SessionId id = session == nullptr ? SessionId::none : session->id;
+  if (cause.empty()) cause = describe_drop(reason);
+  if (context.telemetry.trace.active()) {
+    const Connection* const connection = connection_of(client_id);
+    context.telemetry.trace.report(
+        now, client_id, connection == nullptr ? std::string() : connection->origin->address, topic,
+        fmt::format("dropped {} ({}): {}", plural(count, "message"), name(reason), cause));
+  }
+  context.telemetry.drops.add(reason, count, client_id, topic, id);
+  context.telemetry.notes.recorder.add({.at = now,
+                                        .kind = timeline::Kind::dropped,
+                                        .subject = excerpt(client_id),
+                                        .topic = excerpt(topic),
+                                        .code = std::string(name(reason)),
+                                        .text = excerpt(cause),
+                                        .count = count});
 }
 
 }  // namespace tandemq

@@ -81,10 +81,12 @@ class Step {
 
   // Counts and remembers an undelivered message, and publishes it as a dead letter if that is
   // configured. `message` is null if it is only on disk; it is not read back for its topic.
-  void drop(DropReason reason, std::string_view client_id, const MessageRef& message);
+  // `cause` replaces the general description of the reason.
+  void drop(DropReason reason, std::string_view client_id, const MessageRef& message,
+            std::string_view cause = {});
   // Counts and remembers `count` undelivered messages, without a dead letter.
   void note_drop(DropReason reason, std::uint32_t count, std::string_view client_id,
-                 std::string_view topic);
+                 std::string_view topic, std::string_view cause = {});
   // Records one occurrence of a problem at the time of this step.
   void record_problem(const ProblemObservation& observed) const {
     context.telemetry.notes.problems.record(observed, now);
@@ -92,8 +94,7 @@ class Step {
   // Reports an event of this connection to the running traces.
   void trace(const Connection& connection, std::string_view topic, std::string_view text) const;
 
-  // Adds an event to the history of a session, for `tandemqctl explain`. Connects and disconnects
-  // also go to the ConnectionHistory, where messages cannot push them out.
+  // Adds an event to the history of a session, for `tandemqctl explain`.
   void record_event(HistoryKind kind, SessionId session, mqtt::ReasonCode reason,
                     std::string_view text);
   void record_event(HistoryKind kind, SessionId session, mqtt::ReasonCode reason,

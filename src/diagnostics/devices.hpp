@@ -1,16 +1,15 @@
 // devices: one report for each client that is connected, has a persistent session, or has visited
-// recently (ConnectionHistory). Bridges and the clients of tandemqctl and the console are left out.
+// recently (the timeline). Bridges and the clients of tandemqctl and the console are left out.
 #pragma once
 
 #include "base/time.hpp"
 #include "broker/context.hpp"
 #include "diagnostics/inspect.hpp"
+#include "timeline/entry.hpp"
 
 #include <cstddef>
-#include <memory>
+#include <map>
 #include <string>
-#include <string_view>
-#include <unordered_map>
 #include <vector>
 
 namespace tandemq {
@@ -28,19 +27,26 @@ struct DeviceReport {
   std::size_t subscriptions = 0;
 };
 
+// The timeline's latest facts about a client.
+struct LastVisit {
+  std::string address;
+  Instant left_at = Instant::never();  // Never if the end of the connection was not recorded.
+  Instant seen_at;
+  std::string reason;      // Empty if the client's last entry is a connect.
+  bool is_listed = false;  // Whether list_devices() has reported the client.
+};
+using LastVisits = std::map<std::string, LastVisit>;  // By the excerpt of the client id.
+// Condenses `connected`, `disconnected` and `refused` entries, whose times are log time.
+LastVisits last_visits(std::vector<timeline::Entry> entries);
+
 // The position of a walk over the sessions, and then over the recent visitors.
 struct DeviceCursor {
-  struct Visitors {
-    std::vector<std::string> ids;
-    std::unordered_map<std::string_view, bool> is_listed;  // Refers to `ids`.
-  };
   SessionCursor sessions;
-  // Null before the first page. Copies of the cursor share it, so a page cannot be repeated.
-  std::shared_ptr<Visitors> visitors;
-  std::size_t next_visitor = 0;
+  std::string last_visitor;
   bool done = false;
 };
 // Returns the next page. A client that leaves or returns during the walk is listed only once.
-std::vector<DeviceReport> list_devices(const BrokerContext& context, DeviceCursor& cursor);
+std::vector<DeviceReport> list_devices(const BrokerContext& context, LastVisits& visits,
+                                       DeviceCursor& cursor);
 
 }  // namespace tandemq

@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "broker/messages/deliver.hpp"
+#include "broker/telemetry/client_events.hpp"
 #include "diagnostics/problem_watch.hpp"
 
 #include <algorithm>
@@ -69,6 +70,70 @@ void fill_acknowledgement_topics(std::vector<HistoryRow>& rows) {
     row.qos = publish.qos;
     if (row.text.empty()) row.text = publish.text;
   }
+}
+
+// Returns the row for one event of the entry. A denied PUBLISH has none, because it is also a drop.
+std::optional<HistoryRow> row_of_entry(const timeline::Entry& entry) {
+  HistoryRow row;
+  row.at = entry.at;
+  row.client = entry.subject;
+  row.text = entry.text;
+  if (entry.kind == timeline::Kind::connected) {
+    row.kind = entry.code == "resumed" ? HistoryKind::resumed : HistoryKind::opened;
+    row.text = visit_details(entry).value_or(VisitDetails()).address;
+  } else if (entry.kind == timeline::Kind::disconnected) {
+    row.kind = HistoryKind::suspended;
+  } else if (entry.kind == timeline::Kind::refused) {
+    row.kind = HistoryKind::refused;
+  } else if (entry.kind == timeline::Kind::denied && entry.code == "subscribe") {
+    row.kind = HistoryKind::subscribed;
+    row.detail = static_cast<std::uint8_t>(mqtt::ReasonCode::not_authorized);
+    row.text = entry.topic.substr(0, History::kTextMax);
+  } else if (entry.kind == timeline::Kind::dropped) {
+    row.kind = HistoryKind::dropped;
+    row.detail = static_cast<std::uint8_t>(drop_reason_of(entry.code));
+    row.text = entry.topic.substr(0, History::kTextMax);
+  } else {
+    return std::nullopt;
+  }
+  return row;
+}
+
+// Returns whether a row of the History or the log may be the timeline's `event`, apart from time.
+bool may_be_same_event(const HistoryRow& row, const HistoryRow& event) {
+  if (!row.client.empty() && row.client != event.client) return false;
+  if (event.kind != HistoryKind::dropped)
+    return row.kind == event.kind &&
+           (row.kind != HistoryKind::subscribed || row.text == event.text);
+  // The History sums the drops of several topics under the first.
+  const bool has_topic = row.number > 0 || row.text.empty() || event.text.empty() ||
+                         row.text.substr(0, History::kTextMax) == event.text;
+  return has_topic && (row.kind == HistoryKind::discarded ||
+                       (row.kind == HistoryKind::dropped && row.detail == event.detail));
+}
+
+// Completes the rows that show events of the entry, and returns the number of events without a row.
+// `unmatched` has, for each row, the number of its events that no entry has accounted for.
+std::uint64_t match_rows(const timeline::Entry& entry, const HistoryRow& event,
+                         std::vector<HistoryRow>& rows, std::vector<std::uint64_t>& unmatched) {
+  constexpr Milliseconds kSlack = 250ms;  // A record is sealed some time after its events.
+  const Instant end = std::max(entry.at, entry.last) + kSlack;
+  const auto after = std::partition_point(rows.begin(), rows.end(),
+                                          [end](const HistoryRow& row) { return row.at <= end; });
+  std::uint64_t left = entry.count;
+  for (auto i = static_cast<std::size_t>(after - rows.begin()); left > 0 && i-- > 0;) {
+    HistoryRow& row = rows[i];
+    if (row.at < entry.at - kSlack) break;
+    if (unmatched[i] == 0 || !may_be_same_event(row, event)) continue;
+    const std::uint64_t matched = std::min(left, unmatched[i]);
+    left -= matched;
+    unmatched[i] -= matched;
+    if (row.kind == HistoryKind::discarded) row.detail = event.detail;
+    row.kind = event.kind;
+    row.client = event.client;
+    if (row.text.empty()) row.text = event.text;
+  }
+  return left;
 }
 
 std::string_view describe_wait(Wait wait) {
@@ -166,7 +231,6 @@ ClientSnapshot snapshot_client(const BrokerContext& context, const std::string& 
   const Session* session = context.state.find_session(client_id);
   snapshot.session_id = session == nullptr ? SessionId::none : session->id;
   snapshot.cursor = context.telemetry.history.walk(client_id, snapshot.session_id);
-  snapshot.connection_events = context.telemetry.notes.connections.of(client_id);
   for (const Problem& problem : context.telemetry.notes.problems.list())
     if (problem.subject == Problems::cut(client_id)) snapshot.problems.push_back(problem);
   if (session == nullptr) return snapshot;
@@ -219,22 +283,35 @@ std::vector<HistoryRow> merge(std::vector<HistoryRow> ring, const std::deque<His
   return rows;
 }
 
-std::vector<HistoryRow> merge_connection_events(std::vector<HistoryRow> rows,
-                                                std::vector<HistoryRow> events) {
-  const auto middle = static_cast<std::ptrdiff_t>(rows.size());
-  for (HistoryRow& event : events) {
-    const auto duplicate = std::find_if(
-        rows.begin(), rows.begin() + middle,
-        [&](const HistoryRow& row) { return row.at == event.at && row.kind == event.kind; });
-    if (duplicate == rows.begin() + middle) {
-      rows.push_back(std::move(event));
-    } else if (duplicate->text.empty()) {
-      duplicate->text = std::move(event.text);
-    }
+std::vector<HistoryRow> merge_timeline(std::vector<HistoryRow> rows,
+                                       const std::vector<timeline::Entry>& entries) {
+  std::vector<std::uint64_t> unmatched;
+  for (const HistoryRow& row : rows)
+    unmatched.push_back(row.kind == HistoryKind::dropped ? std::uint64_t{row.number} + 1 : 1);
+  std::vector<HistoryRow> merged;
+  // The rows reach less far back than the entries, so matching begins with the newest.
+  for (auto entry = entries.rbegin(); entry != entries.rend(); ++entry) {
+    auto event = row_of_entry(*entry);
+    const std::uint64_t left = event ? match_rows(*entry, *event, rows, unmatched) : 0;
+    if (left == 0) continue;
+    std::uint32_t& more = event->kind == HistoryKind::dropped ? event->number : event->more;
+    more = static_cast<std::uint32_t>(std::min<std::uint64_t>(left - 1, UINT32_MAX));
+    if (more > 0) event->last = entry->last;
+    if (event->kind == HistoryKind::suspended &&
+        visit_details(*entry).value_or(VisitDetails()).ends_session)
+      merged.emplace_back(*event).kind = HistoryKind::ended;
+    merged.push_back(std::move(*event));
   }
-  std::inplace_merge(rows.begin(), rows.begin() + middle, rows.end(),
-                     [](const HistoryRow& a, const HistoryRow& b) { return a.at < b.at; });
-  return rows;
+  std::reverse(merged.begin(), merged.end());
+  std::move(rows.begin(), rows.end(), std::back_inserter(merged));
+  std::stable_sort(merged.begin(), merged.end(),
+                   [](const HistoryRow& a, const HistoryRow& b) { return a.at < b.at; });
+  // After a planned stop, the next primary logs the end of the connection a second time.
+  const auto is_repeat = [](const HistoryRow& a, const HistoryRow& b) {
+    return a.kind == HistoryKind::suspended && b.kind == a.kind && a.lsn == 0 && b.lsn != 0;
+  };
+  merged.erase(std::unique(merged.begin(), merged.end(), is_repeat), merged.end());
+  return merged;
 }
 
 std::string detail_of(const HistoryRow& row) {
@@ -246,7 +323,7 @@ std::string detail_of(const HistoryRow& row) {
     case HistoryKind::suspended:
       return row.text;
     case HistoryKind::refused:
-      return std::string(name(reason)) + (row.text.empty() ? "" : ": " + row.text);
+      return row.text.empty() ? std::string(name(reason)) : row.text;
     case HistoryKind::subscribed:
     case HistoryKind::unsubscribed:
       return row.text +

@@ -7,6 +7,7 @@
 #include "broker/telemetry/problems.hpp"
 #include "diagnostics/inspect.hpp"
 #include "diagnostics/log_trail.hpp"
+#include "timeline/entry.hpp"
 #include "topic/near_miss.hpp"
 
 #include <deque>
@@ -53,8 +54,7 @@ struct ClientSnapshot {
   bool queue_qos0 = false;
   bool disk_low = false;
   std::optional<bool> may_receive;  // Whether it may read the queried topic, if there is one.
-  std::vector<HistoryRow> connection_events;  // The client's ConnectionHistory, oldest first.
-  HistoryCursor cursor;                       // The cursor for the next History::page().
+  HistoryCursor cursor;             // The cursor for the next History::page().
   Lsn next_lsn = 0;
   SessionId session_id{};
 };
@@ -68,9 +68,10 @@ ClientSnapshot snapshot_client(const BrokerContext& context, const std::string& 
 // the topic of the message that they acknowledge.
 std::vector<HistoryRow> merge(std::vector<HistoryRow> ring, const std::deque<HistoryRow>& log);
 
-// Merges events from the ConnectionHistory into the rows by time, without duplicates.
-std::vector<HistoryRow> merge_connection_events(std::vector<HistoryRow> rows,
-                                                std::vector<HistoryRow> events);
+// Merges the timeline's client events, in log time, into the rows. Both are oldest first. An entry
+// completes the rows of its events, and adds one row for the events that have none.
+std::vector<HistoryRow> merge_timeline(std::vector<HistoryRow> rows,
+                                       const std::vector<timeline::Entry>& entries);
 
 // Returns false if the row is about a message on another topic. Other rows concern every topic.
 bool concerns(const HistoryRow& row, std::string_view topic);
@@ -85,6 +86,9 @@ using ShowTime = std::string (*)(std::int64_t ms);
 // Returns notes for the operator about the client's connection, problems, lost messages and queue.
 std::vector<std::string> explain_client(const ClientSnapshot& snapshot,
                                         const std::vector<HistoryRow>& rows, ShowTime show);
+// Appends a note with the total for each reason why messages of the rows were lost.
+void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
+                std::vector<std::string>& notes);
 // Returns a note that names the full queue that blocks the publishers of a topic.
 std::string describe_blocked_topic(const BlockedTopic& stopped);
 struct NearFilter {

@@ -53,7 +53,7 @@ std::string describe_presence(const ClientSnapshot& snapshot, const std::vector<
   if (!snapshot.session && rows.empty())
     return fmt::format(
         "{}has no session, and it is neither in the log nor in the recent events: it has never "
-        "connected, or it was long ago.{}{}",
+        "connected, or not in the period that was searched.{}{}",
         client,
         snapshot.similar.empty() ? "" : fmt::format(" Did you mean '{}'?", snapshot.similar),
         snapshot.client_id.find('/') == std::string::npos
@@ -164,43 +164,7 @@ std::string describe_backlog(const ClientSnapshot& snapshot, const std::vector<H
   return fmt::format("{}: {}.", text, backlog_cause(snapshot, show));
 }
 
-std::string_view describe_drop(DropReason reason) {
-  switch (reason) {
-    case DropReason::queue_full:
-      return "its queue was full (limits.max_queued_messages, limits.max_queued_bytes)";
-    case DropReason::expired:
-      return "their Message Expiry Interval ran out before they could be sent";
-    case DropReason::packet_too_large:
-      return "larger than the Maximum Packet Size that the client asked for";
-    case DropReason::outbox_full:
-      return "QoS 0, and the client reads too slowly (limits.outbox_bytes)";
-    case DropReason::not_authorized:
-      return "the ACL denies the topic to the client";
-    case DropReason::refused:
-      return "the client published them and they were not valid";
-    case DropReason::session_ended:
-      return "they waited for a session that ended";
-    case DropReason::purged:
-      return "an operator emptied the queue";
-    case DropReason::disk_full:
-      return "the disk of the broker was nearly full";
-    case DropReason::reserved_topic:
-      return "the client published them to a topic of $SYS, $share, $bridge or $sink, which is "
-             "for the broker alone";
-    case DropReason::too_large:
-      return "the client published them and they were larger than limits.max_packet_size or "
-             "limits.max_payload_size";
-    case DropReason::bridge_loop:
-      return "a bridge brought them, and they seemed to go round a ring of bridges";
-    case DropReason::not_bridged:
-      return "no topic rule of the bridge matched them, or too many refused ones were already kept";
-    case DropReason::out_of_order:
-      return "QoS 0 of another site, and later messages had come by another path";
-    case DropReason::count:
-      break;
-  }
-  return "";
-}
+}  // namespace
 
 void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
                 std::vector<std::string>& notes) {
@@ -211,7 +175,7 @@ void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
     if (row.kind == HistoryKind::not_queued) not_queued += 1 + std::uint64_t{row.more};
     if (row.kind != HistoryKind::dropped || row.detail >= drops.size()) continue;
     drops[row.detail] += 1 + static_cast<std::uint64_t>(row.number);
-    last[row.detail] = row.at;
+    last[row.detail] = std::max({last[row.detail], row.at, row.last});
   }
   for (std::size_t i = 0; i < drops.size(); ++i) {
     if (drops[i] == 0) continue;
@@ -227,8 +191,6 @@ void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
                     "is off, or the session does not outlive its connection.",
                     plural(not_queued, "message"), not_queued == 1 ? "was" : "were"));
 }
-
-}  // namespace
 
 std::string describe_blocked_topic(const BlockedTopic& stopped) {
   const std::size_t others = stopped.clients.size() - 1;

@@ -248,18 +248,4 @@ std::vector<DeliveryReport> peek_queue(const Session& session, std::size_t skip,
   return deliveries;
 }
 
-std::vector<Drop> list_drops(const BrokerContext& context, std::string_view client_id,
-                             std::uint64_t& since) {
-  const std::deque<Drop>& latest = context.telemetry.drops.latest();
-  const std::string kept_id = excerpt(client_id);
-  std::vector<Drop> drops;
-  auto drop = std::partition_point(latest.begin(), latest.end(),
-                                   [&](const Drop& d) { return d.sequence < since; });
-  for (std::size_t visits = 0; drop != latest.end() && visits < kPageRows; ++drop, ++visits) {
-    since = drop->sequence + 1;
-    if (client_id.empty() || drop->client_id == kept_id) drops.push_back(*drop);
-  }
-  return drops;
-}
-
 }  // namespace tandemq

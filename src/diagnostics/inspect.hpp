@@ -170,9 +170,4 @@ struct DeliveryReport {
 // Returns up to `limit` deliveries and at most a page, oldest first, after skipping `skip`.
 std::vector<DeliveryReport> peek_queue(const Session& session, std::size_t skip, std::size_t limit);
 
-// Returns at most a page of drop records from sequence number `since` on, and moves `since` past
-// them. An empty `client_id` selects all clients.
-std::vector<Drop> list_drops(const BrokerContext& context, std::string_view client_id,
-                             std::uint64_t& since);
-
 }  // namespace tandemq

@@ -288,30 +288,25 @@ std::size_t ProblemWatch::check_queues(BrokerContext& context, BlockedPublishers
 // reported where they happen, because a Drop does not show whether its client was the publisher.
 std::size_t ProblemWatch::check_drops(BrokerContext& context, BlockedPublishers& blocked,
                                       Instant now) {
-  const std::deque<Drop>& drops = context.telemetry.drops.latest();
-  const auto first = std::lower_bound(
-      drops.begin(), drops.end(), next_drop_,
-      [](const Drop& drop, std::uint64_t sequence) { return drop.sequence < sequence; });
   Problems& problems = context.telemetry.notes.problems;
   std::size_t asked = 0;
   SearchBudget budget;
-  for (auto drop = first; drop != drops.end(); ++drop) {
-    next_drop_ = drop->sequence + 1;
-    if (drop->reason == DropReason::outbox_full)
-      problems.record({ProblemKind::slow_reader, drop->client_id, {}, drop->topic, {}, drop->count},
+  for (const Drop& drop : context.telemetry.drops.take_unchecked()) {
+    if (drop.reason == DropReason::outbox_full)
+      problems.record({ProblemKind::slow_reader, drop.client_id, {}, drop.topic, {}, drop.count},
                       now);
-    if (drop->reason == DropReason::packet_too_large)
-      problems.record({ProblemKind::too_large, drop->client_id, {}, drop->topic, {}, drop->count},
+    if (drop.reason == DropReason::packet_too_large)
+      problems.record({ProblemKind::too_large, drop.client_id, {}, drop.topic, {}, drop.count},
                       now);
-    note_sparkplug_drop(context, *drop, now);
-    if (drop->invalid_topic)
-      problems.record({ProblemKind::bad_topic, drop->client_id, {}, drop->topic, {}, drop->count},
+    note_sparkplug_drop(context, drop, now);
+    if (drop.invalid_topic)
+      problems.record({ProblemKind::bad_topic, drop.client_id, {}, drop.topic, {}, drop.count},
                       now);
-    const Session* session = session_of_drop(context.state, *drop);
+    const Session* session = session_of_drop(context.state, drop);
     // The drop names a refused publisher, unless that client's own queue is full.
-    if (drop->reason == DropReason::queue_full && asked++ < kBlockedMax)
+    if (drop.reason == DropReason::queue_full && asked++ < kBlockedMax)
       if (session == nullptr || !is_full(context, *session, 1))
-        record_blocked_publisher(context, blocked, drop->client_id, drop->topic, budget, now);
+        record_blocked_publisher(context, blocked, drop.client_id, drop.topic, budget, now);
   }
   return budget.spent();
 }

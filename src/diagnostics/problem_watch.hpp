@@ -59,7 +59,6 @@ class ProblemWatch {
   void check_device_certificates(BrokerContext& context, Instant now);
   std::size_t check_near_misses(BrokerContext& context, Instant now);
 
-  std::uint64_t next_drop_ = 1;  // The sequence number of the next drop to check.
   struct OldestInflight {
     std::uint64_t sequence = 0;  // The sequence number of the oldest delivery in flight.
     Instant since;               // The time when it was first seen.

@@ -6,6 +6,7 @@
 #include "diagnostics/traffic.hpp"
 #include "mqtt/alias.hpp"
 #include "tests/broker/lab.hpp"
+#include "tests/broker/recorded.hpp"
 
 namespace tandemq {
 namespace {
@@ -93,9 +94,8 @@ TEST_CASE("tables of diagnostics keep excerpts of long names, and still name the
   kept.push_back(telemetry.limit_hits.last(Limit::message_rate));
   REQUIRE(telemetry.topic_meter.nodes().size() == 2);
   kept.emplace_back(telemetry.topic_meter.name_of(telemetry.topic_meter.nodes().back()));
-  std::uint64_t since = 0;
-  const Drop drop = list_drops(lab.context(), id, since).at(0);
-  kept.push_back(drop.client_id);
+  const timeline::Entry drop = recorded(lab, timeline::Kind::dropped).at(0);
+  kept.push_back(drop.subject);
   kept.push_back(drop.topic);
   for (const std::string& text : kept) CHECK(text.size() == kExcerptMax);
   ProblemWatch().poll(lab.context(), lab.now);

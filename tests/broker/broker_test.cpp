@@ -1,6 +1,7 @@
 #include "broker/broker.hpp"
 
 #include "tests/broker/lab.hpp"
+#include "tests/broker/recorded.hpp"
 
 using namespace tandemq;
 using mqtt::PropertyId;
@@ -121,7 +122,7 @@ TEST_CASE("deliveries that did not fit an outbox are counted under their client 
   Client& client = lab.join(v5("c"));
   lab.step(OutboxDropped{client.id(), "t", 3});
   CHECK(lab.drops(DropReason::outbox_full) == 3);
-  CHECK(lab.context().telemetry.drops.latest().back().client_id == "c");
+  CHECK(recorded(lab, timeline::Kind::dropped).back().subject == "c");
 }
 
 TEST_CASE("new settings hold for what comes") {

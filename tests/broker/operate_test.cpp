@@ -1,6 +1,7 @@
 #include "broker/operate.hpp"
 
 #include "tests/broker/lab.hpp"
+#include "tests/broker/recorded.hpp"
 
 using namespace tandemq;
 using mqtt::ReasonCode;
@@ -103,7 +104,7 @@ TEST_CASE("a purge discards what waits and leaves what is in flight") {
   CHECK(session.outgoing.inflight_count() == 1);
   CHECK(session.outgoing.queued_count() == 0);
   CHECK(lab.drops(DropReason::purged) == 2);
-  CHECK(lab.context().telemetry.drops.latest().back().client_id == "c");
+  CHECK(recorded(lab, timeline::Kind::dropped).back().subject == "c");
   CHECK(operate(lab, [](Step& step) { return purge_queue(step, "c"); }) == 0);
   CHECK_FALSE(operate(lab, [](Step& step) { return purge_queue(step, "nobody"); }).has_value());
 }

@@ -2,6 +2,7 @@
 
 #include "tests/broker/lab.hpp"
 #include "tests/broker/packets.hpp"
+#include "tests/broker/recorded.hpp"
 
 #include <functional>
 #include <map>
@@ -18,8 +19,10 @@ std::map<std::string, DeviceReport> devices_of(Lab& lab,
                                                const std::function<void(int)>& between = nullptr) {
   std::map<std::string, DeviceReport> devices;
   int page = 0;
+  LastVisits visits = last_visits(recorded(lab, timeline::Kind::connected,
+                                           timeline::Kind::disconnected, timeline::Kind::refused));
   for (DeviceCursor cursor; !cursor.done;) {
-    for (const DeviceReport& one : list_devices(lab.context(), cursor))
+    for (const DeviceReport& one : list_devices(lab.context(), visits, cursor))
       CHECK(devices.emplace(one.client_id, one).second);
     if (between) between(++page);
   }
@@ -74,10 +77,10 @@ TEST_CASE("a refused client is an offline device") {
 TEST_CASE("a device that leaves or returns during the walk is listed once") {
   Lab lab;
   Client& leaves = lab.join(v5("leaves"));
-  lab.join(v5(std::string(300, 'x')));
+  lab.join(v5(std::string(600, 'x')));
   lab.join(v5("returns")).disconnect();
   const auto devices = devices_of(lab, [&](int page) {
-    if (page != 2) return;
+    if (page != 1) return;
     leaves.disconnect();
     lab.join(v5("returns"));
   });

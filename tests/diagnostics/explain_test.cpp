@@ -3,6 +3,7 @@
 #include "config/listeners/listener_url.hpp"
 
 #include "tests/broker/lab.hpp"
+#include "tests/broker/recorded.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -47,8 +48,10 @@ Explained explain(Lab& lab, const std::string& client_id, const std::string& top
       ring.push_back(std::move(row));
   LogTrail trail(client_id, snapshot.session_id, 1'000);
   for (const Record& record : lab.records()) trail.add_record(*open_record(record.bytes));
-  const auto rows =
-      merge_connection_events(merge(std::move(ring), trail.rows()), snapshot.connection_events);
+  auto entries = recorded(lab, timeline::Kind::connected, timeline::Kind::disconnected,
+                          timeline::Kind::refused, timeline::Kind::denied, timeline::Kind::dropped);
+  std::erase_if(entries, [&](const timeline::Entry& one) { return one.subject != client_id; });
+  const auto rows = merge_timeline(merge(std::move(ring), trail.rows()), entries);
   Explained explained;
   for (const HistoryRow& row : rows) explained.rows.push_back(line_of(row));
   explained.sentences = explain_client(snapshot, rows, show);
@@ -288,4 +291,29 @@ TEST_CASE("a client that is refused is told why it is not here") {
   CHECK(told.rows.front().starts_with("CONNECT refused (Not authorized: "));
   CHECK(told.sentences.front().starts_with(
       "The client 'c' has no session: its CONNECT was refused at T+0, Not authorized: "));
+}
+
+TEST_CASE("each drop and visit is counted once, however much of it the History still has") {
+  for (const std::size_t history_size : {4U, 16U, 64U, 1'024U}) {
+    Config config = quiet();
+    config.limits.max_queued_messages = 2;
+    config.limits.queue_full = QueueFull::drop_oldest;
+    Lab lab(config);
+    lab.context().telemetry.history = History(history_size);
+    lab.join(v5("visitor")).disconnect();
+    Client& away = lab.join(v5("away", 1'000));
+    away.subscribe("#", 1);
+    away.lose();
+    Client& publisher = lab.join(v5("p"));
+    for (int i = 0; i < 32; ++i) {
+      publisher.publish("t/" + std::to_string(i % 3), "x", 1);
+      lab.advance(1ms);
+    }
+    CAPTURE(history_size);
+    const Lines notes = explain(lab, "away").sentences;
+    CHECK(std::any_of(notes.begin(), notes.end(), [](const std::string& note) {
+      return note.starts_with("At least 30 messages were dropped (queue_full)");
+    }));
+    CHECK(explain(lab, "visitor").rows.size() == 3);
+  }
 }

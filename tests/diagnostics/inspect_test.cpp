@@ -208,20 +208,3 @@ TEST_CASE("a peek shows what is in flight and what waits, and takes nothing out"
   CHECK(peek_queue(session, 99, 10).empty());
   CHECK(session.outgoing.size() == 3);
 }
-
-TEST_CASE("drops are listed from a sequence on, of all clients and of one") {
-  Lab lab;
-  for (int i = 1; i <= 4; ++i) {
-    const char* client_id = i % 2 == 0 ? "even" : "odd";
-    lab.context().telemetry.drops.add({0, lab.now, DropReason::expired, 1, client_id, "t"});
-  }
-  std::uint64_t since = 0;
-  CHECK(list_drops(lab.context(), "", since).size() == 4);
-  CHECK(since == 5);
-  CHECK(list_drops(lab.context(), "", since).empty());
-  since = 2;
-  const auto even = list_drops(lab.context(), "even", since);
-  REQUIRE(even.size() == 2);
-  CHECK(even[0].sequence == 2);
-  CHECK(since == 5);
-}

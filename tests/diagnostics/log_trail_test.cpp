@@ -1,5 +1,7 @@
 #include "diagnostics/log_trail.hpp"
 
+#include "diagnostics/topic_trail.hpp"
+
 #include <initializer_list>
 #include <memory>
 #include <vector>
@@ -100,4 +102,25 @@ TEST_CASE("only the last rows are kept") {
   for (const char* filter : {"a", "b", "c"})
     trail.add_record(record({Subscribed{kOne, filter, 0, 0}}));
   CHECK(lines(trail) == Lines{"SUBSCRIBE b", "SUBSCRIBE c"});
+}
+
+TEST_CASE("a topic is followed through a queue that also holds other topics") {
+  TopicTrail trail("a", 100);
+  trail.add_record(record({opened("c"), stored(5, "a"), queued(0, 5, QoS::at_least_once)}));
+  trail.add_record(record({stored(6, "b"), queued(1, 6, QoS::at_least_once)}));
+  trail.add_record(record({stored(7, "a"), queued(2, 7, QoS::at_least_once), Discarded{kOne, 0}}));
+  trail.add_record(
+      record({Sent{kOne, 1}, Sent{kOne, 2}, Acknowledged{kOne, 1}, Acknowledged{kOne, 2}}));
+  Lines events;
+  for (const History::TopicRow& one : trail.merge({}))
+    events.push_back(std::string(name(one.row.kind)) + " " +
+                     std::to_string(number(one.row.message)) + one.row.client);
+  CHECK(events == Lines{"PUBLISH in 5", "queued 5c", "PUBLISH in 7", "queued 7c", "discarded 5c",
+                        "PUBLISH out 7c", "acknowledged 7c"});
+}
+
+TEST_CASE("a topic's message does not count as sent while unknown ones are queued before it") {
+  TopicTrail trail("a", 100);
+  trail.add_record(record({stored(5, "a"), queued(9, 5, QoS::at_least_once), Sent{kOne, 1}}));
+  CHECK(trail.merge({}).back().row.kind == HistoryKind::queued);
 }

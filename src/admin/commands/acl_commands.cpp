@@ -52,6 +52,7 @@ constexpr Command kAclCommands[] = {
      .columns = {{"allowed", "allowed"},
                  {"user", "user"},
                  {"roles", "roles of the login"},
+                 {"login", "login"},
                  {"listener", "listener"},
                  {"rule", "rule"},
                  {"section", "- in section"},

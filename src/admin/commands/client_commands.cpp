@@ -348,13 +348,17 @@ constexpr Command kClientCommands[] = {
 
     {.name = "drops",
      .group = Group::diagnosis,
-     .description = "Lists recently dropped messages, with the reason.",
+     .description = "Lists dropped messages, with the reason. It reads the timeline, so it also "
+                    "covers the time before a restart or a failover. Similar drops share a row.",
      .effect = Effect::reads,
      .response = Response::rows,
      .arguments = {text("client", "Only drops that concern this client."),
-                   flag("follow", "Keep running, and show new drops."), kLimit},
-     .columns = {{"sequence", "SEQUENCE", Show::text, 1},
-                 {"at", "TIME", Show::time},
+                   text("topic", "Only drops whose topic matches this filter."), kSince, kUntil,
+                   flag("follow", "Keep running, and show new drops."),
+                   number("limit", UINT32_MAX,
+                          "Show this many of the newest rows (default: 1000).")},
+     .columns = {{"at", "TIME", Show::time},
+                 {"last_at", "UNTIL", Show::time, 1},
                  {"reason", "REASON"},
                  {"count", "MESSAGES", Show::count},
                  {"client", "CLIENT"},
@@ -364,8 +368,8 @@ constexpr Command kClientCommands[] = {
      .group = Group::diagnosis,
      .description = "Explains why a client did or did not receive messages, or where a topic goes. "
                     "It lists what was sent and acknowledged, then describes what is in flight, "
-                    "queued or dropped, and why. It reads the write-ahead log, the sessions and "
-                    "recent protocol events, so nothing has to be enabled in advance.",
+                    "queued or dropped, and why. It reads the write-ahead log, the timeline, the "
+                    "sessions and recent protocol events, so nothing has to be enabled in advance.",
      .effect = Effect::reads_sensitive,
      .response = Response::rows,
      .arguments =
@@ -373,9 +377,7 @@ constexpr Command kClientCommands[] = {
           text("topic",
                "Only this topic, and whether the client receives it at all. Without a client: who "
                "publishes it, who receives it, and whose filters almost match."),
-          text("since",
-               "Only events since this time: an age such as 1h, a time such as "
-               "2026-11-21T10:00:00Z, or milliseconds since 1970."),
+          kSince, kUntil,
           number("limit", UINT32_MAX, "Show this many of the newest rows (default: 20).")},
      .columns = {{"at", "TIME", Show::time},
                  {"lsn", "RECORD", Show::text, 5},

@@ -163,8 +163,10 @@ subscribe: object | Omitted
   payload: payload The payload.
 
 drops: object | Note
-  sequence: integer The number of this row since the node became the primary.
+  sequence: integer The number of this row in the response.
   at, client, topic
+  last_at?: time The time of the last drop, if the row sums several.
+  detail: text The reason, for people.
   reason: text Why the messages were dropped, such as queue_full or expired.
   count: integer The number of messages.
 

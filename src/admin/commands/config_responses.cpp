@@ -32,6 +32,7 @@ acl test:
   allowed: boolean Whether the action is allowed.
   user?
   roles?: text The roles of the login, separated by commas.
+  login?: text For a client without a session: which login was tested, for people.
   listener?: text The listener whose rules apply.
   rule?: text The deciding rule.
   section?: text The user, group or role that the rule belongs to.

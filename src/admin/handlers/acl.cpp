@@ -6,10 +6,13 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/config_edit.hpp"
 #include "admin/handlers/handlers.hpp"
+#include "admin/handlers/timeline_query.hpp"
+#include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "broker/clients/denied_subscriptions.hpp"
+#include "broker/telemetry/client_events.hpp"
 #include "diagnostics/rule_preview.hpp"
 #include "settings/config_items.hpp"
 #include "settings/managed_items.hpp"
@@ -253,13 +256,37 @@ struct TestedClient {
   std::vector<std::string> roles;
   bool is_operator = false;
   std::uint16_t listener = 0;
+  std::string login_note{};  // The source of the user, if the client has no session.
 };
 
-// Without --user and --roles, takes those of the client's session.
+// Takes the user and the roles from the client's last login in the timeline.
+Result<void> take_last_login(const AdminContext& admin, TestedClient& client) {
+  const auto page = read_timeline(
+      admin,
+      {.kinds = {timeline::Kind::connected}, .subject = excerpt(client.client_id), .limit = 1});
+  if (!page) return failure("{} Name the client's user with --user.", page.error().text);
+  const auto login = page->entries.empty() ? std::nullopt : visit_details(page->entries.back());
+  if (!login) {
+    client.login_note =
+        "No login of this client is known, so this is the result for an anonymous client. Name its "
+        "user with --user.";
+    return {};
+  }
+  client.user = login->user_name;
+  client.roles = split_words(login->roles, ",");
+  client.login_note = fmt::format("The client is offline, so its login of {} was tested.",
+                                  format_time(page->entries.back().at));
+  return {};
+}
+
+// Without --user and --roles, takes those of the client's connection, session or last login.
 Result<TestedClient> find_tested_client(const AdminContext& admin, const Json& arguments) {
-  const TestedClient given{text_of(arguments, "client"), text_of(arguments, "user"),
-                           split_words(text_of(arguments, "roles"), ",")};
+  TestedClient given{text_of(arguments, "client"), text_of(arguments, "user"),
+                     split_words(text_of(arguments, "roles"), ",")};
   const bool uses_login = !arguments.contains("user") && !arguments.contains("roles");
+  if (uses_login && !given.client_id.empty())
+    if (const auto taken = take_last_login(admin, given); !taken)
+      return tl::unexpected(taken.error());
   return ask(admin.runner, [given, uses_login](Primary& primary, Instant) {
     const BrokerContext& context = primary.broker().context();
     TestedClient client = given;
@@ -268,8 +295,11 @@ Result<TestedClient> find_tested_client(const AdminContext& admin, const Json& a
     const PrincipalView login = identity_of(*session, context.clients.connections.of(session->id));
     client.listener = login.listener;
     if (!uses_login) return client;
+    // A session keeps the user of its last login, but not the roles.
+    if (session->connected() || client.user != login.user)
+      client.roles.assign(login.roles.begin(), login.roles.end());
     client.user = login.user;
-    client.roles.assign(login.roles.begin(), login.roles.end());
+    client.login_note.clear();
     client.is_operator = login.is_operator;
     return client;
   });
@@ -350,6 +380,7 @@ Result<Json> test_acl(const AdminContext& admin, const Json& arguments) {
   if (client->listener == 0 && access.rules_differ())
     return failure("The listeners have different rules: name one with --listener=PORT.");
   Json json = explain_verdict(access, active->config, *client, action, topic);
+  if (!client->login_note.empty()) json["login"] = client->login_note;
   if (draft) json["uses_draft"] = access.acl(client->listener) == draft->acl.get();
   return json;
 }

@@ -1,5 +1,6 @@
 #include "admin/handlers/client_filter.hpp"
 
+#include "base/excerpt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "diagnostics/problem_watch.hpp"
@@ -17,15 +18,6 @@ bool is_at(std::string_view address, const ClientFilter& filter) {
   if (!filter.network) return host.starts_with(filter.address);
   const auto parsed = parse_ip_address(host);
   return parsed && filter.network->contains(*parsed);
-}
-
-// Returns "" if the address is no longer known.
-std::string last_address(const BrokerContext& context, const std::string& client_id) {
-  std::string address;
-  for (HistoryRow& row : context.telemetry.notes.connections.of(client_id))
-    if (row.kind == HistoryKind::opened || row.kind == HistoryKind::resumed)
-      address = std::move(row.text);
-  return address;
 }
 
 bool subscribes(const BrokerContext& context, const std::string& client_id,
@@ -75,7 +67,10 @@ bool ClientFilter::accepts(const BrokerContext& context, const SessionReport& se
   away.client_id = session.client_id;
   away.user_name = session.user_name;
   away.received_at = std::min(session.suspended_at, now);
-  if (!address.empty()) away.address = last_address(context, session.client_id);
+  if (visits) {
+    const auto visit = visits->find(excerpt(session.client_id));
+    if (visit != visits->end()) away.address = visit->second.address;
+  }
   return accepts(context, away, now);
 }
 

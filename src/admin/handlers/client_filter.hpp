@@ -6,10 +6,12 @@
 #include "base/json.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
+#include "diagnostics/devices.hpp"
 #include "diagnostics/inspect.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,6 +26,7 @@ struct ClientFilter {
   std::optional<IpNetwork> network;  // `address` parsed, if it is an IP address or a network.
   Milliseconds idle{};
   bool without_will = false;
+  std::shared_ptr<const LastVisits> visits;  // The addresses of offline clients, or null.
 
   // Parses the command's arguments. The error names the invalid value.
   static Result<ClientFilter> from(const Json& arguments);

@@ -1,8 +1,11 @@
 // Handlers that list clients, sessions, queues and messages, a page at a time.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/client_filter.hpp"
+#include "admin/handlers/client_search.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
+#include "admin/handlers/timeline_query.hpp"
+#include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
@@ -13,10 +16,12 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string_view>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 namespace tandemq {
@@ -185,8 +190,13 @@ Result<RowSource> list_clients(const AdminContext& admin, const Json& arguments)
 
 // Lists the clients with messages that are queued or in flight.
 Result<RowSource> list_queues(const AdminContext& admin, const Json& arguments) {
-  const auto filter = ClientFilter::from(arguments);
+  auto filter = ClientFilter::from(arguments);
   if (!filter) return tl::unexpected(filter.error());
+  if (!filter->address.empty()) {
+    const auto visits = read_last_visits(admin);
+    if (!visits) return tl::unexpected(visits.error());
+    filter->visits = *visits;
+  }
   const auto now = ask(admin.runner, [](Primary&, Instant at) { return at; });
   if (!now) return tl::unexpected(now.error());
   return in_order(
@@ -253,29 +263,30 @@ Result<RowSource> list_devices(const AdminContext& admin, const Json& arguments)
   if (arguments.value("reverse", false) && !arguments.contains("sort"))
     return failure("--reverse needs --sort.");
   const std::uint64_t limit = arguments.contains("sort") ? UINT64_MAX : limit_of(arguments);
-  return in_order(pages<DeviceCursor>(admin.runner, limit, &tandemq::list_devices, keeps),
-                  arguments, "");
+  const auto visits = read_last_visits(admin);
+  if (!visits) return tl::unexpected(visits.error());
+  const auto list = [known = *visits](const BrokerContext& context, DeviceCursor& cursor) {
+    return tandemq::list_devices(context, *known, cursor);
+  };
+  return in_order(pages<DeviceCursor>(admin.runner, limit, list, keeps), arguments, "");
 }
 
-// Returns a row for each name that contains `text` and is not in the State. The names are searched
-// outside the core thread; `names_of` and `is_stored` are called in it.
-template <class NamesOf, class IsStored>
-Result<std::vector<Json>> find_noted(Runner& runner, const std::string& text, const char* column,
-                                     NamesOf names_of, IsStored is_stored) {
-  auto names = ask(runner, [names_of](Primary& primary, Instant) {
-    return names_of(primary.broker().context().telemetry);
-  });
-  if (!names) return tl::unexpected(names.error());
-  std::erase_if(*names,
-                [&](const std::string& one) { return one.empty() || !has_text(one, text); });
-  const auto found = std::make_shared<std::vector<std::string>>(std::move(*names));
-  const auto checked = ask(runner, [found, is_stored](Primary& primary, Instant) {
-    return std::erase_if(
-        *found, [&](const std::string& one) { return is_stored(primary.broker().state(), one); });
+// Returns a row for each client whose id contains `text`, and that was refused or whose session has
+// ended.
+Result<std::vector<Json>> find_visitors(const AdminContext& admin, const std::string& text) {
+  const auto visits = read_last_visits(admin);
+  if (!visits) return tl::unexpected(visits.error());
+  const auto found = std::make_shared<std::vector<std::string>>();
+  for (const auto& [id, visit] : **visits)
+    if (has_text(id, text)) found->push_back(id);
+  const auto checked = ask(admin.runner, [found](Primary& primary, Instant) {
+    const State& state = primary.broker().state();
+    return std::erase_if(*found,
+                         [&](const std::string& id) { return state.find_session(id) != nullptr; });
   });
   if (!checked) return tl::unexpected(checked.error());
   std::vector<Json> rows;
-  for (const std::string& one : *found) rows.push_back(Json{{column, one}});
+  for (const std::string& id : *found) rows.push_back(Json{{"client", id}});
   return rows;
 }
 
@@ -292,11 +303,7 @@ std::vector<TrafficReport> unretained_topics(const BrokerContext& context, Sessi
 // Lists matching clients, online or not, and then matching topics.
 Result<RowSource> find_names(const AdminContext& admin, const Json& arguments) {
   const std::string text = text_of(arguments, "text");
-  // Clients that were refused, or whose session has ended.
-  const auto past = find_noted(
-      admin.runner, text, "client",
-      [](const Telemetry& telemetry) { return telemetry.notes.connections.client_ids(); },
-      [](const State& state, const std::string& id) { return state.find_session(id) != nullptr; });
+  const auto past = find_visitors(admin, text);
   if (!past) return tl::unexpected(past.error());
   std::vector<RowSource> sources = {
       pages<SessionCursor>(
@@ -351,41 +358,74 @@ Result<RowSource> peek(const AdminContext& admin, const Json& arguments) {
   });
 }
 
-// Lists past drops and, with --follow, new ones.
-Result<RowSource> list_drops(const AdminContext& admin, const Json& arguments) {
-  struct Seen {
-    std::vector<Drop> drops;
-    std::uint64_t since = 0;
-    bool all = false;
-    Instant started_at;
-  };
-  return RowSource([&runner = admin.runner, client_id = arguments.value("client", std::string()),
-                    follow = arguments.value("follow", false), left = limit_of(arguments),
-                    since = std::uint64_t{0}, wait = false,
-                    none = true](std::vector<Json>& rows) mutable {
-    if (wait) std::this_thread::sleep_for(kRowsWait);
-    const auto seen = ask(runner, [client_id, since](Primary& primary, Instant) {
-      const BrokerContext& context = primary.broker().context();
-      Seen page{{}, since, false, context.telemetry.started_at};
-      page.drops = tandemq::list_drops(context, client_id, page.since);
-      const auto& latest = context.telemetry.drops.latest();
-      page.all = latest.empty() || latest.back().sequence < page.since;
-      return page;
-    });
-    if (!seen) return end_with_error(rows, seen.error());
-    since = seen->since;
-    wait = seen->all;
-    for (const Drop& drop : seen->drops) {
-      if (left == 0) return false;
-      rows.push_back(to_json(drop));
-      none = false;
-      --left;
+Json drop_json(const timeline::Entry& entry, std::uint64_t sequence) {
+  Json json{{"sequence", sequence}, {"at", entry.at.ms},       {"reason", entry.code},
+            {"count", entry.count}, {"client", entry.subject}, {"topic", entry.topic},
+            {"detail", entry.text}};
+  if (entry.last > entry.at) json["last_at"] = entry.last.ms;
+  return json;
+}
+
+// Returns a source of the drops that match `query`, past and new, which ends after `rows_max` rows.
+RowSource follow_drops(const AdminContext& admin, timeline::Query query, std::uint64_t rows_max) {
+  // Consecutive reads overlap, and a sum may grow between them. These are the messages of one read,
+  // by time, client, topic and reason.
+  using Counts =
+      std::map<std::tuple<Instant, std::string, std::string, std::string>, std::uint64_t>;
+  return [&admin, query, rows_max, sequence = std::uint64_t{0},
+          shown = Counts()](std::vector<Json>& rows) mutable {
+    std::this_thread::sleep_for(kRowsWait);
+    const Instant next_since = std::max(query.since, admin.clock.wall() - 1s);
+    auto page = read_timeline(admin, query);
+    if (!page) return end_with_error(rows, page.error());
+    if (page->has_more)
+      rows.push_back(Json{{"note", "There are too many drops to show them all."}});
+    Counts counts;
+    for (timeline::Entry& entry : page->entries) {
+      const std::tuple key(entry.at, entry.subject, entry.topic, entry.code);
+      const std::uint64_t total = counts[key] += entry.count;
+      if (total <= shown[key] || sequence == rows_max) continue;
+      entry.count = std::min(entry.count, total - shown[key]);
+      rows.push_back(drop_json(entry, ++sequence));
     }
-    if (none && seen->all && !follow)
-      rows.push_back(Json{{"note", fmt::format("No message was dropped since {}.",
-                                               show_log_time(seen->started_at.ms))}});
-    return left > 0 && (follow || !seen->all);
-  });
+    shown = std::move(counts);
+    query.since = next_since;
+    return sequence < rows_max && query.since <= query.until;
+  };
+}
+
+Result<RowSource> list_drops(const AdminContext& admin, const Json& arguments) {
+  constexpr std::size_t kDropRowsMax = 100'000;
+  auto query = period_of(arguments);
+  if (!query) return tl::unexpected(query.error());
+  query->kinds = {timeline::Kind::dropped};
+  if (const std::string client = text_of(arguments, "client"); !client.empty())
+    query->subject = excerpt(client);
+  if (const std::string topic = text_of(arguments, "topic"); !topic.empty()) {
+    if (!is_valid_filter(topic)) return failure("'{}' is not a topic filter.", topic);
+    query->topic = excerpt(topic);
+  }
+  if (arguments.value("follow", false)) return follow_drops(admin, *query, limit_of(arguments));
+  query->limit = std::min(arguments.value("limit", query->limit), kDropRowsMax);
+  const auto page = read_timeline(admin, *query);
+  if (!page) return tl::unexpected(page.error());
+  std::vector<Json> rows;
+  for (const timeline::Entry& entry : page->entries)
+    rows.push_back(drop_json(entry, rows.size() + 1));
+  std::vector<std::string> notes = gap_notes(admin, *query, *page);
+  if (page->has_more) {
+    notes.emplace_back("Older drops were left out. Use --until or --limit to see them.");
+  } else if (rows.empty() && !notes.empty()) {
+    notes.emplace(notes.begin(), "The timeline has no such drop.");
+  } else if (rows.empty()) {
+    notes.push_back(
+        fmt::format("No message was dropped{}{} since {}{}.",
+                    query->subject ? " for this client" : "", query->topic ? " on this topic" : "",
+                    format_time(std::max(query->since, page->complete_since)),
+                    query->until.is_never() ? "" : " until " + format_time(query->until)));
+  }
+  for (const std::string& note : notes) rows.push_back(Json{{"note", note}});
+  return single_page(std::move(rows));
 }
 
 }  // namespace
@@ -400,7 +440,7 @@ void add_list_handlers(HandlerTable& table) {
   table.add("sparkplug", show_sparkplug);
   table.add("find", find_names);
   table.add("queue peek", peek);
-  table.add("drops", list_drops);
+  table.add("drops", list_drops, Times::wall);
 }
 
 }  // namespace tandemq

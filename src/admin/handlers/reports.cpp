@@ -198,11 +198,6 @@ Json to_json(const DeliveryReport& report) {
   return json;
 }
 
-Json to_json(const Drop& drop) {
-  return {{"sequence", drop.sequence}, {"at", drop.at.ms},         {"reason", name(drop.reason)},
-          {"count", drop.count},       {"client", drop.client_id}, {"topic", drop.topic}};
-}
-
 Json to_json(const ArrivedMessage& arrived) {
   Json json{{"at", arrived.at.ms},
             {"topic", arrived.message->topic},

@@ -15,7 +15,6 @@ Json to_json(const ClientReport& report);
 Json to_json(const SessionReport& report);
 Json to_json(const SubscriptionReport& report);
 Json to_json(const DeliveryReport& report);
-Json to_json(const Drop& drop);
 Json to_json(const ArrivedMessage& arrived);
 Json to_json(const TraceEvent& event);
 // Returns the row that describes a retained message, without its payload.

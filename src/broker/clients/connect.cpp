@@ -21,6 +21,7 @@
 #include "broker/messages/subscribe.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "broker/telemetry/audit.hpp"
+#include "broker/telemetry/client_events.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 #include "mqtt/encode.hpp"
 #include "mqtt/frame.hpp"
@@ -168,8 +169,7 @@ bool open_session(Step& step, Connection& connection) {
                              connection.session_expiry_s, step.now,
                              connection.session_expiry_s > 0});
   }
-  step.record_event(session != nullptr ? HistoryKind::resumed : HistoryKind::opened,
-                    connection.session, {}, connection.origin->address);
+  report_connected(step, connection, session != nullptr);
   step.context.clients.connections.bind(connection.session, &connection);
   step.context.policy.denied.forget(connection.session);
   step.context.policy.denied.check_large(step, connection.session);
@@ -203,7 +203,7 @@ bool check_will(Step& step, Connection& connection, mqtt::Connect& packet) {
                 true);
   step.note_drop(denied ? DropReason::not_authorized : DropReason::refused, 1, connection.client_id,
                  topic);
-  if (denied) note_denied(step, connection.client_id, "publish to", topic);
+  if (denied) report_denied(step, connection.client_id, Action::publish, topic);
   packet.will.reset();
   return true;
 }
@@ -337,13 +337,10 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   connection.ack =
       step.context.policy.ack.of_client(connection.origin->listener.text(), connection.user_name)
           .level;
-  ++step.context.telemetry.counters.connections_accepted;
-  if (!connection.origin->admin) audit_connected(step, connection);
   if (connection.keep_alive_s > 0)
     step.context.deadlines.timers.set(step.now + connection.keep_alive_s * 1'500ms,
                                       {Due::Kind::keep_alive, number(connection.id), {}});
   watch_login(step, connection);
-  note_device_certificate(step.context, connection, step.now);
 
   // The broker chooses the aliases that it sends, so the smaller of both limits applies.
   const std::uint32_t alias_max = std::min<std::uint32_t>(

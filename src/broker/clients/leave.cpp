@@ -7,8 +7,7 @@
 #include "broker/messages/block.hpp"
 #include "broker/messages/share.hpp"
 #include "broker/sparkplug/sparkplug_takeover.hpp"
-#include "broker/telemetry/audit.hpp"
-#include "broker/telemetry/problem_notes.hpp"
+#include "broker/telemetry/client_events.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -21,8 +20,11 @@ using mqtt::ReasonCode;
 namespace {
 
 // The response from auth.http_url goes only to the log, because it may reveal which users exist.
-std::string_view reason_for_client(std::string_view cause) {
-  return cause.starts_with("auth.http_url") ? std::string_view(kWrongPassword) : cause;
+std::string_view reason_for_client(const Connection& connection, ReasonCode reason,
+                                   std::string_view cause) {
+  const bool is_verdict =
+      reason == ReasonCode::bad_user_name_or_password || reason == ReasonCode::server_unavailable;
+  return connection.asks_service && is_verdict ? std::string_view(kWrongPassword) : cause;
 }
 
 // libmosquitto never connects again after a DISCONNECT (docs/guides/clients.md).
@@ -56,22 +58,17 @@ void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_v
             Refusal refusal) {
   if (connection.phase == ConnectionPhase::closing) return;
   const bool accepted = connection.phase == ConnectionPhase::ready;
-  if (!accepted) ++step.context.telemetry.counters.connections_refused;
-  note_refusal(step, connection, reason, cause);
+  report_refusal(step, connection, reason, cause);
   if (!accepted && connection.phase != ConnectionPhase::opened) {
     // A bad packet after the CONNECT can have a reason that only DISCONNECT allows (3.2.2.2).
     if (!mqtt::allowed_in(reason, mqtt::PacketType::connack)) reason = ReasonCode::protocol_error;
-    step.record_event(HistoryKind::refused, SessionId::none, reason, connection.client_id);
-    step.context.telemetry.notes.connections.add(connection.client_id, step.now,
-                                                 HistoryKind::refused,
-                                                 static_cast<std::uint8_t>(reason), cause);
     // If 3.1 and 3.1.1 have no return code for the reason, the connection is just closed.
     if ((connection.is_v5() || mqtt::connack_code_311(reason)) &&
         (refusal == Refusal::permanent || always_retries(connection))) {
       step.send(connection, Accepted{connection.version, 0});
-      step.send_packet(
-          connection,
-          mqtt::Connack{false, reason, step.reason_string(connection, reason_for_client(cause))});
+      const std::string_view shown = reason_for_client(connection, reason, cause);
+      step.send_packet(connection,
+                       mqtt::Connack{false, reason, step.reason_string(connection, shown)});
     }
   } else if (accepted && connection.is_v5()) {
     send_disconnect(step, connection, reason, cause);
@@ -96,17 +93,12 @@ void send_disconnect(Step& step, Connection& connection, ReasonCode reason,
 void close(Step& step, Connection& connection, std::string cause, WillFate will_fate,
            std::optional<ReasonCode> reason) {
   if (connection.phase == ConnectionPhase::closing) return;
-  audit_end(step, connection, reason, cause);
+  report_closed(step, connection, reason, cause);
   const bool was_ready = connection.phase == ConnectionPhase::ready;
   revoke_routes(step.context, connection);
   if (was_ready) leave(step.context, connection);
-  if (was_ready && will_fate == WillFate::publish && reason != ReasonCode::session_taken_over)
-    note_loss(step, connection, cause);
   if (connection.phase == ConnectionPhase::verifying) step.context.logins.remove(connection.id);
   connection.phase = ConnectionPhase::closing;
-  if (step.context.telemetry.trace.active()) step.trace(connection, {}, "closed: " + cause);
-  if (connection.session != SessionId::none)
-    step.record_event(HistoryKind::suspended, connection.session, {}, cause);
   step.send(connection, Close{std::move(cause)});
   detach(step, connection, will_fate);
   if (was_ready) publish_owed_death(step, connection);

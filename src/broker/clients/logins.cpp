@@ -241,6 +241,7 @@ void begin_check(Step& step, Connection& connection) {
     }
   }
   ++context.telemetry.counters.logins_checked;
+  connection.asks_service = login.check->remote() != nullptr;
   pool.checks.push_back(std::move(check));
   step.effects.checks.emplace_back(connection.id,
                                    std::make_unique<PasswordCheck>(std::move(*login.check)));

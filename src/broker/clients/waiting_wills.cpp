@@ -33,7 +33,7 @@ std::string_view text_of(WillOutcome::Fate fate) {
 }  // namespace
 
 std::vector<std::string> explain_wills(const WillOutcomes& outcomes, std::string_view client_id,
-                                       std::string_view topic, Instant since,
+                                       std::string_view topic, Instant since, Instant until,
                                        std::string (*show_time)(std::int64_t)) {
   constexpr std::size_t kNotesMax = 3;
   const std::string kept_id = excerpt(client_id, WillOutcome::kTextMax);
@@ -41,6 +41,7 @@ std::vector<std::string> explain_wills(const WillOutcomes& outcomes, std::string
   std::vector<std::string> notes;
   for (auto one = outcomes.rbegin(); one != outcomes.rend(); ++one) {
     if (one->at < since || notes.size() == kNotesMax) break;
+    if (one->at > until) continue;
     if ((client_id.empty() || one->client_id == kept_id) &&
         (topic.empty() || one->topic == kept_topic))
       notes.push_back(fmt::format("At {} the will of '{}' on '{}' {}.", show_time(one->at.ms),

@@ -41,7 +41,7 @@ using WillOutcomes = std::deque<WillOutcome>;  // Oldest first.
 // Returns one line of explanation for each of the last three wills of this client on this topic
 // since `since`, oldest first. An empty client id or topic matches any.
 std::vector<std::string> explain_wills(const WillOutcomes& outcomes, std::string_view client_id,
-                                       std::string_view topic, Instant since,
+                                       std::string_view topic, Instant since, Instant until,
                                        std::string (*show_time)(std::int64_t));
 
 }  // namespace tandemq

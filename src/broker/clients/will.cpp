@@ -9,7 +9,7 @@
 #include "broker/messages/route.hpp"
 #include "broker/sparkplug/sparkplug_takeover.hpp"
 #include "broker/telemetry/audit.hpp"
-#include "broker/telemetry/problem_notes.hpp"
+#include "broker/telemetry/client_events.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -127,7 +127,8 @@ void keep_to_limits(Step& step, const std::string& client_id, Message& will) {
 void discard_will(Step& step, std::string_view client_id) {
   const WillSet& will = step.state.wills().find(client_id)->second.will;
   note_fate(step, will, Fate::refused);
-  step.note_drop(DropReason::not_authorized, 1, client_id, will.message->topic);
+  step.note_drop(DropReason::not_authorized, 1, client_id, will.message->topic,
+                 "it was the will of a login that is no longer valid");
   clear_will(step, client_id);
 }
 
@@ -156,7 +157,7 @@ void publish_will(Step& step, std::string_view client_id) {
       !step.context.policy.access->may_while_offline({will.client_id, will.user_name},
                                                      Action::publish, will.message->topic)) {
     audit_will_denied(step, will);
-    note_denied(step, will.client_id, "publish to", will.message->topic);
+    report_denied(step, will.client_id, Action::publish, will.message->topic);
     return refuse_will(DropReason::not_authorized);
   }
   Publication publication;

@@ -122,7 +122,8 @@ void forget_parked(Step& step, Connection& connection) {
   for (mqtt::Packet& packet : *parked) {
     auto* publish = std::get_if<mqtt::Publish>(&packet);
     if (publish == nullptr || publish->qos != mqtt::QoS::at_most_once) continue;
-    step.note_drop(DropReason::queue_full, 1, connection.client_id, publish->topic);
+    step.note_drop(DropReason::queue_full, 1, connection.client_id, publish->topic,
+                   "the connection ended while the message had to wait");
   }
 }
 

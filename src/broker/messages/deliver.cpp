@@ -5,6 +5,7 @@
 #include "broker/messages/retain.hpp"
 #include "broker/messages/share.hpp"
 #include "broker/telemetry/audit.hpp"
+#include "broker/telemetry/client_events.hpp"
 #include "mqtt/encode.hpp"
 #include "mqtt/identity.hpp"
 
@@ -82,8 +83,7 @@ std::optional<DropReason> check_delivery(const Step& step, const Connection& con
                                          const Delivery& delivery, const Deliver& out) {
   if (!step.context.policy.access->may_receive(connection.identity(), delivery.message()->topic)) {
     audit_receive_denied(step, *step.state.session(connection.session), delivery.message()->topic);
-    step.record_problem(
-        {ProblemKind::denied, connection.client_id, {}, delivery.message()->topic, "receive"});
+    report_denied(step, connection.client_id, Action::receive, delivery.message()->topic);
     return DropReason::not_authorized;
   }
   if (!fits(connection, *delivery.message(), out.qos, out.subscription_ids))

@@ -12,6 +12,7 @@
 #include "broker/messages/route.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "broker/telemetry/audit.hpp"
+#include "broker/telemetry/client_events.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 #include "topic/name.hpp"
 
@@ -174,10 +175,16 @@ void reject(Step& step, Connection& connection, const mqtt::Publish& packet,
   message.payload = packet.payload;
   if (rejection.limit)
     step.context.telemetry.limit_hits.add(*rejection.limit, connection.client_id);
+  if (step.context.telemetry.trace.active())
+    step.trace(connection, packet.topic,
+               fmt::format("PUBLISH {} qos={} id={}: {}: {}",
+                           rejection.reason == ReasonCode::not_authorized ? "denied" : "refused",
+                           static_cast<int>(packet.qos), packet.packet_id, name(rejection.reason),
+                           rejection.cause));
   step.drop(rejection.drop, connection.client_id,
-            std::make_shared<const Message>(std::move(message)));
+            std::make_shared<const Message>(std::move(message)), rejection.cause);
   if (rejection.drop == DropReason::not_authorized)
-    note_denied(step, connection.client_id, "publish to", packet.topic);
+    report_denied(step, connection.client_id, Action::publish, packet.topic);
   note_sparkplug_refusal(step, packet.topic, rejection.cause);
   if (!connection.is_v5() && packet.qos == QoS::at_most_once) return;
   if (is_acknowledged(step, connection, rejection)) {

@@ -1,7 +1,7 @@
 #include "broker/messages/retain.hpp"
 
 #include "broker/messages/deliver.hpp"
-#include "broker/telemetry/problem_notes.hpp"
+#include "broker/telemetry/client_events.hpp"
 
 #include <algorithm>
 #include <string>
@@ -46,7 +46,7 @@ std::size_t send_page(Step& step, Connection& connection, const std::string& fil
   const DeniedSubscriptions::Filters* denied = step.context.policy.denied.of(step, session);
   if (denied != nullptr && std::binary_search(denied->begin(), denied->end(), filter)) {
     step.note_drop(DropReason::not_authorized, 1, connection.client_id, filter);
-    note_denied(step, connection.client_id, "receive", filter);
+    report_denied(step, connection.client_id, Action::receive, filter);
     cursor = {{}, true};
     return 0;
   }

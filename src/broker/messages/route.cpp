@@ -9,6 +9,7 @@
 #include "broker/messages/queue_room.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "broker/telemetry/audit.hpp"
+#include "broker/telemetry/client_events.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 
 #include <algorithm>
@@ -270,7 +271,7 @@ class MessageRouter {
     if (!message_) message_ = std::make_shared<Message>(taken_);  // `taken_` gets its id later.
     if (one.audited) audit_receive_denied(step_, *one.session, taken_.topic);
     if (one.reason == DropReason::not_authorized && ++denials_ <= kDenialsMax)
-      note_denied(step_, one.session->client_id, "receive", taken_.topic);
+      report_denied(step_, one.session->client_id, Action::receive, taken_.topic);
     step_.drop(one.reason, one.session->client_id, message_);
   }
 

@@ -9,7 +9,7 @@
 #include "broker/messages/retain.hpp"
 #include "broker/messages/share.hpp"
 #include "broker/telemetry/audit.hpp"
-#include "broker/telemetry/problem_notes.hpp"
+#include "broker/telemetry/client_events.hpp"
 #include "broker/telemetry/sys.hpp"
 #include "topic/name.hpp"
 
@@ -153,12 +153,13 @@ void subscribe_to(Step& step, Connection& connection, Subscribing& all,
   const auto rejection = check_filter(step, connection, entry);
   const ReasonCode reason = rejection ? rejection->reason : ReasonCode::success;
   if (step.context.telemetry.trace.active())
-    step.trace(connection, {}, fmt::format("SUBSCRIBE {}: {}", entry.filter, name(reason)));
+    step.trace(connection, rejection ? std::string_view(entry.filter) : std::string_view(),
+               fmt::format("SUBSCRIBE {}: {}", entry.filter, name(reason)));
   step.record_event(HistoryKind::subscribed, connection.session, reason, entry.filter);
   if (rejection) {
     if (all.cause.empty()) all.cause = rejection->cause;
     if (reason == ReasonCode::not_authorized)
-      note_denied(step, connection.client_id, kSubscribeTo, entry.filter);
+      report_denied(step, connection.client_id, Action::subscribe, entry.filter);
     return all.ack.reasons.push_back(reason);
   }
   Subscription subscription = subscription_of(connection, entry, all.identifier);

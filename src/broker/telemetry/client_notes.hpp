@@ -2,7 +2,6 @@
 // by the node until it becomes primary, then by Telemetry; core thread.
 #pragma once
 
-#include "broker/telemetry/connection_history.hpp"
 #include "broker/telemetry/problems.hpp"
 #include "broker/telemetry/samples.hpp"
 #include "timeline/recorder.hpp"
@@ -11,7 +10,6 @@ namespace tandemq {
 
 struct ClientNotes {
   Problems problems;
-  ConnectionHistory connections;
   Samples samples;
   timeline::Recorder recorder;
 };

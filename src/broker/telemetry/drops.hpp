@@ -1,16 +1,16 @@
-// Drops counts undelivered messages by reason, and keeps the latest with their time and excerpts of
-// client id and topic. Owned by BrokerContext; core thread.
+// Drops counts undelivered messages by reason, and hands them to ProblemWatch, whose checks are too
+// costly for each drop. The timeline has their history. Owned by BrokerContext; core thread.
 #pragma once
 
 #include "base/ids.hpp"
-#include "base/time.hpp"
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace tandemq {
 
@@ -33,10 +33,12 @@ enum class DropReason : std::uint8_t {
 };
 
 std::string_view name(DropReason reason);
+// Returns the reason with this name, or DropReason::count.
+DropReason drop_reason_of(std::string_view text);
+// Returns the reason in the operator's words, such as "an operator emptied the queue".
+std::string_view describe_drop(DropReason reason);
 
 struct Drop {
-  std::uint64_t sequence = 0;  // The record's number; a gap means that records were overwritten.
-  Instant at;
   DropReason reason{};
   std::uint32_t count = 1;  // The number of messages that this record stands for.
   std::string client_id;    // The client that missed it, or the publisher if there was no receiver.
@@ -48,22 +50,22 @@ struct Drop {
 
 class Drops {
  public:
-  static constexpr std::size_t kKeptMax = 1'000;
+  static constexpr std::size_t kUncheckedMax = 1'000;
 
-  // Counts and keeps a drop, and assigns its sequence number.
-  void add(Drop drop);
+  // Counts dropped messages. `session` is that of the client, or none.
+  void add(DropReason reason, std::uint32_t messages, std::string_view client_id,
+           std::string_view topic, SessionId session);
 
   [[nodiscard]] std::uint64_t count(DropReason reason) const {
     return counts_[static_cast<std::size_t>(reason)];
   }
   [[nodiscard]] std::uint64_t total() const;
-  // Returns the kept records, oldest first.
-  [[nodiscard]] const std::deque<Drop>& latest() const { return latest_; }
+  // Returns the first kUncheckedMax drops since the last call, with excerpts of their names.
+  std::vector<Drop> take_unchecked() { return std::exchange(unchecked_, {}); }
 
  private:
-  std::uint64_t next_sequence_ = 1;
   std::array<std::uint64_t, static_cast<std::size_t>(DropReason::count)> counts_{};
-  std::deque<Drop> latest_;
+  std::vector<Drop> unchecked_;
 };
 
 }  // namespace tandemq

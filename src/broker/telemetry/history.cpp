@@ -125,9 +125,8 @@ std::vector<History::TopicRow> History::page_topic(std::uint64_t& before, std::s
   before = std::min(before, appended_);
   for (; visits > 0 && before > oldest; --visits) {
     const HistoryEvent& event = events_[--before & mask_];
-    const bool is_asked = event.kind == HistoryKind::publish_in ||
-                          event.kind == HistoryKind::publish_out ||
-                          event.kind == HistoryKind::dropped;
+    const bool is_asked =
+        event.kind == HistoryKind::publish_in || event.kind == HistoryKind::publish_out;
     if (is_asked && text_at(event.text) == topic.substr(0, kTextMax))
       rows.push_back({row_of(event, 0, excerpt(topic)), event.session});
   }

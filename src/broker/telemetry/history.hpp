@@ -89,7 +89,9 @@ struct HistoryRow {
   std::uint8_t detail = 0;
   mqtt::QoS qos{};
   std::string text;
-  std::uint32_t more = 0;  // Further messages of QoS 0 that this row stands for.
+  std::uint32_t more = 0;  // Further events that this row stands for; `dropped` uses `number`.
+  Instant last{};          // The time of the last of them, or zero.
+  std::string client{};    // The client id, if a query about a topic has found it.
 };
 
 // The position of a walk from the newest event to the oldest.
@@ -122,6 +124,10 @@ class History {
   // Returns the topic or filter of the newest event, unless that is older than `since` or has none.
   [[nodiscard]] std::string_view last_topic(Instant since) const;
   [[nodiscard]] bool empty() const { return size() == 0; }
+  // Returns the time of the oldest event, or never().
+  [[nodiscard]] Instant oldest_at() const {
+    return empty() ? Instant::never() : events_[(appended_ - size()) & mask_].at;
+  }
 
   // Returns a cursor at the newest event. `session` is the client's current session.
   [[nodiscard]] HistoryCursor walk(std::string client_id, SessionId session) const;
@@ -130,7 +136,7 @@ class History {
     HistoryRow row;
     SessionId session{};
   };
-  // Scans up to `visits` events before number `before`, and returns the publications and drops on
+  // Scans up to `visits` events before number `before`, and returns the publications on
   // this topic, newest first. Moves `before` back, and sets it to 0 at the end.
   [[nodiscard]] std::vector<TopicRow> page_topic(std::uint64_t& before, std::string_view topic,
                                                  std::size_t visits) const;

@@ -165,11 +165,6 @@ void note_silence(Step& step, const Connection& connection, Milliseconds silence
                        connection.origin->address, promised, silent});
 }
 
-void note_denied(Step& step, std::string_view client_id, std::string_view action,
-                 std::string_view topic) {
-  step.record_problem({ProblemKind::denied, client_id, {}, topic, action});
-}
-
 void note_wrong_protocol(Step& step, const Connection& connection, WireProtocol protocol) {
   const Origin& origin = *connection.origin;
   const bool tls = protocol == WireProtocol::tls;

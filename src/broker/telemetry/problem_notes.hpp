@@ -30,10 +30,6 @@ void note_hangup(Step& step, const Connection& connection);
 bool note_takeover(Step& step, const Connection& earlier, const Connection& next);
 // Reports a Keep Alive timeout.
 void note_silence(Step& step, const Connection& connection, Milliseconds silence);
-inline constexpr std::string_view kSubscribeTo = "subscribe to";
-// Reports that the ACL denied an action, which is a phrase such as kSubscribeTo.
-void note_denied(Step& step, std::string_view client_id, std::string_view action,
-                 std::string_view topic);
 // Reports a connection whose first bytes are TLS or HTTP instead of MQTT.
 void note_wrong_protocol(Step& step, const Connection& connection, WireProtocol protocol);
 // Reports a failed TLS or WebSocket handshake, and its listener if most handshakes fail there.

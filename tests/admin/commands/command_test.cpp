@@ -98,7 +98,9 @@ TEST_CASE("the usage of a command shows what may be left out") {
   CHECK(usage_of(*find_command("queue peek")) ==
         "queue peek CLIENT [--limit=NUMBER] [--skip=NUMBER]");
   CHECK(usage_of(*find_command("subscribe")) == "subscribe FILTER... [--qos=NUMBER]");
-  CHECK(usage_of(*find_command("drops")) == "drops [--client=CLIENT] [--follow] [--limit=NUMBER]");
+  CHECK(usage_of(*find_command("drops")) ==
+        "drops [--client=CLIENT] [--topic=TOPIC] [--since=SINCE] [--until=UNTIL] [--follow] "
+        "[--limit=NUMBER]");
   CHECK(option_of("payload_base64") == "--payload-base64");
 }
 

@@ -1,6 +1,7 @@
 #include "broker/clients/leave.hpp"
 
 #include "tests/broker/lab.hpp"
+#include "tests/broker/recorded.hpp"
 
 using namespace tandemq;
 using mqtt::PropertyId;
@@ -163,8 +164,8 @@ TEST_CASE("what waited for a session that ends is counted as dropped") {
   publisher.publish("a", "2", 1);
   lab.advance(11s);
   CHECK(lab.drops(DropReason::session_ended) == 2);
-  CHECK(lab.context().telemetry.drops.latest().back().client_id == "c");
-  CHECK(lab.context().telemetry.drops.latest().back().topic == "a");
+  CHECK(recorded(lab, timeline::Kind::dropped).back().subject == "c");
+  CHECK(recorded(lab, timeline::Kind::dropped).back().topic == "a");
   CHECK(lab.state().message_count() == 0);
 }
 

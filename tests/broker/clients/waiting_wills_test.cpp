@@ -21,7 +21,7 @@ Client& monitor(Lab& lab) {
 }
 
 Lines explained(Lab& lab, std::string_view client_id, std::string_view topic) {
-  return explain_wills(lab.context().telemetry.wills, client_id, topic, {},
+  return explain_wills(lab.context().telemetry.wills, client_id, topic, {}, Instant::never(),
                        [](std::int64_t) { return std::string("noon"); });
 }
 

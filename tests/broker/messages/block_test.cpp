@@ -1,6 +1,7 @@
 #include "broker/messages/block.hpp"
 
 #include "tests/broker/lab.hpp"
+#include "tests/broker/recorded.hpp"
 
 using namespace tandemq;
 using mqtt::ReasonCode;
@@ -49,7 +50,7 @@ TEST_CASE("by default a full queue of a client that is away costs only that clie
       CHECK(publisher->publish("t", std::to_string(i), 1) == ReasonCode::success);
   CHECK(other.all() == Lines{"t 1", "t 2", "t 3", "t 1", "t 2", "t 3"});
   CHECK(lab.drops(DropReason::queue_full) == 4);
-  CHECK(lab.context().telemetry.drops.latest().back().client_id == "s");
+  CHECK(recorded(lab, timeline::Kind::dropped).back().subject == "s");
   CHECK(lab.join(v5("s", 1'000)).all() == Lines{"t 2 q1 #1", "t 3 q1 #2"});
 }
 
@@ -275,7 +276,7 @@ TEST_CASE("drop_newest delivers where there is room, counts the rest, and holds 
   CHECK(other.all() == Lines{"t 1", "t 2", "t 3"});
   CHECK(lab.join(v5("s", 1'000)).all() == Lines{"t 1 q1 #1"});
   CHECK(lab.drops(DropReason::queue_full) == 2);
-  CHECK(lab.context().telemetry.drops.latest().back().client_id == "s");
+  CHECK(recorded(lab, timeline::Kind::dropped).back().subject == "s");
 }
 
 TEST_CASE("a queue is full by bytes, too, and expired messages make room first") {

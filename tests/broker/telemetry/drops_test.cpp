@@ -4,19 +4,20 @@
 
 using namespace tandemq;
 
-TEST_CASE("every drop is counted by its reason, and the last ones are kept with rising numbers") {
+TEST_CASE("every drop is counted by its reason, and a bounded number waits to be checked") {
   Drops drops;
-  drops.add({0, Instant{1}, DropReason::expired, 1, "a", "t"});
-  drops.add({0, Instant{2}, DropReason::outbox_full, 5, "b", "t"});
-  drops.add({0, Instant{3}, DropReason::expired, 1, "c", "t"});
+  drops.add(DropReason::expired, 1, "a", "t", SessionId::none);
+  drops.add(DropReason::outbox_full, 5, "b", "t", SessionId::none);
+  drops.add(DropReason::expired, 1, "c", "t", SessionId::none);
   CHECK(drops.count(DropReason::expired) == 2);
   CHECK(drops.count(DropReason::outbox_full) == 5);
   CHECK(drops.total() == 7);
-  REQUIRE(drops.latest().size() == 3);
-  CHECK(drops.latest().back().sequence == 3);
-  for (std::size_t i = 0; i < Drops::kKeptMax - 1; ++i) drops.add({});
-  REQUIRE(drops.latest().size() == Drops::kKeptMax);
-  CHECK(drops.latest().front().client_id == "c");
+  CHECK(drops.take_unchecked().size() == 3);
+  CHECK(drops.take_unchecked().empty());
+  for (std::size_t i = 0; i <= Drops::kUncheckedMax; ++i)
+    drops.add(DropReason::purged, 1, "a", "t", SessionId::none);
+  CHECK(drops.take_unchecked().size() == Drops::kUncheckedMax);
+  CHECK(drops.count(DropReason::purged) == Drops::kUncheckedMax + 1);
 }
 
 TEST_CASE("every reason has a name of its own") {

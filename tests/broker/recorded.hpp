@@ -1,0 +1,20 @@
+// Reads the timeline entries that the broker of a Lab has recorded, without taking them.
+#pragma once
+
+#include "tests/broker/lab.hpp"
+#include "timeline/recorder.hpp"
+
+#include <vector>
+
+namespace tandemq {
+
+// Returns the entries of the given kinds, oldest first.
+template <class... Kinds>
+std::vector<timeline::Entry> recorded(Lab& lab, Kinds... kinds) {
+  timeline::Recorder copy = lab.context().telemetry.notes.recorder;
+  std::vector<timeline::Entry> entries = copy.take();
+  std::erase_if(entries, [&](const timeline::Entry& one) { return ((one.kind != kinds) && ...); });
+  return entries;
+}
+
+}  // namespace tandemq

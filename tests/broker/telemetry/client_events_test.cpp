@@ -1,0 +1,48 @@
+#include "broker/telemetry/client_events.hpp"
+
+#include "tests/broker/packets.hpp"
+#include "tests/broker/recorded.hpp"
+
+#include <string>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+
+TEST_CASE("each connection begins and ends once in the timeline, with its reason") {
+  Lab lab;
+  lab.join(v5("c", 100)).disconnect();
+  lab.join(v5("d")).lose();
+  lab.join(v5("d"));
+  lab.join(v5("d"));
+  std::string codes;
+  for (const auto& entry : recorded(lab, timeline::Kind::connected, timeline::Kind::disconnected)) {
+    codes += entry.code + " ";
+    CHECK(visit_details(entry).value().ends_session == (entry.subject == "d"));
+  }
+  CHECK(codes == "opened normal opened connection_lost opened session_taken_over opened ");
+}
+
+TEST_CASE("a refused CONNECT is one entry of the timeline, and no disconnect") {
+  Lab lab(quiet(), {Anonymous::nowhere, {}, {}});
+  lab.connect(v5("press-7"));
+  const auto entries = recorded(lab, timeline::Kind::refused, timeline::Kind::disconnected);
+  REQUIRE(entries.size() == 1);
+  CHECK(entries[0].subject == "press-7");
+  CHECK(entries[0].code == "not_authorized");
+}
+
+TEST_CASE("a trace shows every refused PUBLISH, and the timeline counts it") {
+  Lab lab;
+  std::string seen;
+  lab.context().telemetry.trace.start(Trace::Subject::client, "c",
+                                      [&seen](const TraceEvent& event) { seen += event.text; });
+  Client& client = lab.join(v5("c"));
+  for (const char* topic : {"$SYS/broker/uptime", "a/#"}) {
+    seen.clear();
+    client.publish(topic, "x", 1);
+    CHECK(seen.starts_with("PUBLISH "));
+    CHECK(seen.find("dropped 1 message") != std::string::npos);
+    CHECK(recorded(lab, timeline::Kind::dropped).back().topic == topic);
+  }
+}
