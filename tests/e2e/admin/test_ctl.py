@@ -169,7 +169,7 @@ def test_a_queue_is_shown_peeked_at_and_purged(started):
     assert ctl.record("queue", "purge", "away", "--force") == {"purged": 3}
     assert ctl.record("queue", "show", "away")["queued"] == 0
     drops = ctl.rows("drops", "--client=away")
-    assert [(drop["reason"], drop["topic"]) for drop in drops] == [("purged", "t")] * 3
+    assert [(row["reason"], row["topic"], row["count"]) for row in drops] == [("purged", "t", 3)]
     assert "No message was dropped" in ctl.rows("drops", "--client=somebody")[0]["note"]
 
 

@@ -3,6 +3,7 @@
 from support import wire
 from support.ctl import ctl_of
 from support.sessions import settle
+from support.wait import wait_until
 
 
 def explain(ctl, *words):
@@ -78,3 +79,29 @@ def test_a_client_that_was_never_here_gets_a_clear_answer(daemon):
     rows, sentences = explain(ctl_of(one), "nobody")
     assert rows == []
     assert "it has never connected" in sentences[0]
+
+
+def test_drops_and_topics_are_found_by_time_after_a_restart(daemon):
+    one = daemon("--limits.max_queued_messages=1")
+    ctl = ctl_of(one)
+    with one.connected(client_id="away", props={"session_expiry": 1000}) as client:
+        client.subscribe(("hall/#", 1))
+    wait_until(lambda: one.ask_rows("devices list", state="offline"), "the client to leave")
+    with one.connected(client_id="press") as sender:
+        for topic in ("hall/1", "hall/2", "hall/3"):
+            sender.publish(topic, b"x", 1)
+    one.stop()
+    one.start()
+
+    (drop,) = ctl.rows("drops", "--client=away", "--topic=+/1")
+    assert (drop["reason"], drop["topic"], drop["count"]) == ("queue_full", "hall/1", 1)
+    assert "reason" not in ctl.rows("drops", f"--until={drop['at'] - 1}")[0]
+    assert "incomplete" in ctl.rows("drops", "--since=1d")[-1]["note"]
+    rows, _ = explain(ctl, "--topic=hall/1")
+    assert [(row["event"], row["client"]) for row in rows[:2]] == [
+        ("PUBLISH in", ""), ("queued", "away")]
+    assert [row["client"] for row in events(rows, "dropped")] == ["away"]
+    assert events(explain(ctl, "press")[0], "session opened")[0]["detail"].startswith("from 127.")
+    for subject in ("away", "press", "--topic=hall/1"):
+        rows, notes = explain(ctl, subject, "--until=1h")
+        assert rows == [] and any("incomplete" in note for note in notes)

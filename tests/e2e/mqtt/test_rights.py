@@ -45,7 +45,8 @@ def test_publish_denied(ruled, version, topic):
         client.ping()
         watcher.expect_silence()
         drops = ruled.ask_rows("drops", client=client.client_id)
-        assert [(row["reason"], row["topic"]) for row in drops] == [("not_authorized", topic)] * 3
+        assert {(row["reason"], row["topic"]) for row in drops} == {("not_authorized", topic)}
+        assert sum(row["count"] for row in drops) == 3
 
 
 @rule("a PUBLISH without the right to it is acknowledged and dropped", OLD)
@@ -224,3 +225,15 @@ def test_a_listener_has_users_and_rules_of_its_own(daemon, tmp_path):
     reload(one)
     with Client(port) as bob:
         bob.connect(user="bob", password="bob-password")
+
+
+def test_denials_and_the_last_login_are_known_after_a_restart(ruled):
+    with as_user(ruled, "scram") as client:
+        client.publish("other", b"x", 1)
+    ruled.stop()
+    ruled.start()
+    ctl = ctl_of(ruled)
+    assert f"these publishers: '{client.client_id}'" in ctl.text("explain", "--topic=other")
+    verdict = ctl.record("acl", "test", "publish", "own/x", f"--client={client.client_id}")
+    assert (verdict["allowed"], verdict["user"]) == (True, "scram")
+    assert "No login" in ctl.record("acl", "test", "publish", "own/x", "--client=new")["login"]
