@@ -22,8 +22,7 @@ bool is_member(const std::string& data_dir) {
   if (node.is_follower || (node.role != NodeState::Role::solo && node.term_seen != Term{}))
     return true;
   // A primary without its standby is `solo` too, but only a single broker starts in that role.
-  const auto events =
-      failover::read_role_events(read_file(data_dir + "/role.events").value_or("")).events;
+  const auto events = failover::read_role_events(read_file(data_dir + "/role.events").value_or(""));
   return !events.empty() &&
          !(events.back().from.empty() && events.back().to == name_of(failover::Role::solo));
 }

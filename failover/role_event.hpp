@@ -1,19 +1,9 @@
-// RoleEvent: a role change with its time and reason, as `tandemqctl events` shows it, and its file
-// format. The file uses names instead of numbers, so a later version with other roles can read it.
-//
-//   tandemq role events 1
-//   CHECKSUM TAB AT TAB TERM TAB FROM TAB EVENT TAB TO TAB WHY [TAB UNSERVED]
-//
-// When clients are served again after a takeover, the takeover's line is repeated with UNSERVED in
-// milliseconds. The checksum, 16 hexadecimal digits, covers the rest of the line after the first
-// TAB. AT is in milliseconds since 1970. Pure values; any thread.
+// RoleEvent: one step of the failover rules, with its time and reason. Pure values; any thread.
 #pragma once
 
 #include "base/time.hpp"
 
-#include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,9 +17,7 @@ struct RoleEvent {
   std::string event;
   std::string to;
   std::string why;
-  // For a takeover: the time from the last contact with the peer until the first client was
-  // accepted. Empty for other events, and until a client has connected.
-  std::optional<Milliseconds> unserved_for{};
+  bool after_crash = false;  // For a start: `why` says how the previous process has ended.
   bool operator==(const RoleEvent&) const = default;
 };
 
@@ -37,17 +25,9 @@ struct RoleEvent {
 inline constexpr std::string_view kRestarts = "restart";
 // The event for an operator's run of failover.fence_command. It does not change the role.
 inline constexpr std::string_view kFenced = "fence";
-inline constexpr std::string_view kRoleEventsHead = "tandemq role events 1\n";
-inline constexpr std::size_t kRoleTextBytesMax = 500;  // Longer texts are truncated.
 
-// Formats `event` as one line of the file, including the newline.
-std::string line_of(const RoleEvent& event);
-
-struct RoleEventsRead {
-  std::vector<RoleEvent> events;  // The valid events, in file order.
-  std::size_t damaged = 0;        // The number of invalid lines.
-};
-// Parses the text of the file. A file without the header line counts as one damaged line.
-RoleEventsRead read_role_events(std::string_view text);
+// Returns the valid events of data.dir/role.events, which version 1.0.0 wrote. A line has a
+// checksum of its remainder, and the fields from `at` to `why`, all separated by tabs.
+std::vector<RoleEvent> read_role_events(std::string_view text);
 
 }  // namespace tandemq::failover

@@ -104,6 +104,13 @@ std::optional<AlertMessage> AlertRules::poll(const AlertConfig& config, const Al
 }
 
 void AlertRules::watch_pair(const AlertFacts& facts) {
+  if (!facts.outage.empty())
+    add({Alert::Event::outage,
+         {},
+         facts.node,
+         facts.outage,
+         "Run 'tandemqctl events' to see what led to it, and which clients are back."},
+        facts, true);
   if (!facts.failover.empty()) {
     add({Alert::Event::failover,
          {},

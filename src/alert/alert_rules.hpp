@@ -44,6 +44,7 @@ struct AlertFacts {
   Instant steady{};        // The time on a clock that never steps.
   Instant log_time{};      // The time on the clock of the problems.
   Instant wall{};
+  std::string outage{};  // The report of a total outage, in the first poll after its end.
 };
 
 // Returns why this node has become the primary, as a clause, if that was a failover. Returns ""

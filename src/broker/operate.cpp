@@ -4,6 +4,7 @@
 #include "broker/clients/leave.hpp"
 #include "broker/messages/queue_room.hpp"
 #include "broker/messages/retain.hpp"
+#include "broker/telemetry/roster.hpp"
 #include "topic/name.hpp"
 
 #include <utility>
@@ -38,7 +39,8 @@ Result<void> check_operator_message(const Step& step, const Message& message) {
 
 bool kick(Step& step, std::string_view client_id) {
   Connection* connection = step.connection_of(client_id);
-  if (connection == nullptr) return false;
+  Roster* const roster = step.context.telemetry.notes.roster;
+  if (connection == nullptr) return roster != nullptr && roster->forget(client_id);
   refuse(step, *connection, ReasonCode::administrative_action, "an operator ended the connection");
   return true;
 }

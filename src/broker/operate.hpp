@@ -21,7 +21,8 @@ namespace tandemq {
 inline constexpr std::size_t kOperatePage = 1'000;
 
 // Ends the client's connection with DISCONNECT 0x98 and publishes its will. A persistent session
-// stays. Returns false if the client is not connected.
+// stays. A client that is missing since an outage is no longer expected. Returns false if the
+// client is neither connected nor missing.
 bool kick(Step& step, std::string_view client_id);
 
 // Kicks the client and ends its session. Returns false if it has none.

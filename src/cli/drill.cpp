@@ -63,9 +63,31 @@ void evaluate_switchover(const DrillSnapshot& before, const DrillSwitchover& mov
         "No client was served when {} became primary: is its listener, or the virtual address, "
         "reachable from here? --probe=HOST:PORT,HOST:PORT names the addresses that clients use.",
         move.to));
+  const DrillClients& clients = move.clients;
+  if (!clients.before) {
+    out.push_back(fmt::format("{} has not reported whether the clients returned to it.", move.to));
+  } else if (clients.back != clients.before) {
+    out.push_back(
+        fmt::format("Not all clients returned when {} became primary. {} See 'tandemqctl events "
+                    "--kind missing'.",
+                    move.to, clients.text));
+  }
 }
 
 }  // namespace
+
+DrillClients drill_clients_of(const std::vector<Json>& events, std::uint64_t term) {
+  DrillClients clients;
+  for (const Json& row : events) {
+    if (row.value("term", std::uint64_t{0}) != term || !row.contains("clients_before")) continue;
+    clients = {row.value("clients_before", std::uint64_t{0}), std::nullopt,
+               "The time limit ended the wait for them."};
+    if (*clients.before > 0 && !row.contains("clients_back")) continue;
+    clients.back = row.value("clients_back", std::uint64_t{0});
+    clients.text = text_of(row, "text");
+  }
+  return clients;
+}
 
 DrillSnapshot drill_snapshot_of(const Json& status) {
   const Json peer = part_of(status, "peer");
@@ -218,15 +240,18 @@ std::vector<Json> rows_of(const char* step, const DrillSnapshot& snapshot) {
 
 std::vector<Json> rows_of(const char* step, const DrillSnapshot& before,
                           const DrillSwitchover& move) {
-  return {drill_row(step, "primary", move.to),
-          drill_row(step, "term", move.term),
-          drill_row(step, "its first record", move.lsn),
-          drill_row(step, "records lost", lost_records(before, move)),
-          drill_row(step, "move, ms", move.took.count()),
-          drill_row(step, "time without service, ms", move.gap ? Json(move.gap->count()) : Json()),
-          drill_row(step, "probes", move.probes),
-          drill_row(step, "- responses", move.responses),
-          drill_row(step, "in sync again after, ms", move.sync_time.count())};
+  return {
+      drill_row(step, "primary", move.to),
+      drill_row(step, "term", move.term),
+      drill_row(step, "its first record", move.lsn),
+      drill_row(step, "records lost", lost_records(before, move)),
+      drill_row(step, "move, ms", move.took.count()),
+      drill_row(step, "time without service, ms", move.gap ? Json(move.gap->count()) : Json()),
+      drill_row(step, "clients before", move.clients.before ? Json(*move.clients.before) : Json()),
+      drill_row(step, "- back", move.clients.back ? Json(*move.clients.back) : Json()),
+      drill_row(step, "probes", move.probes),
+      drill_row(step, "- responses", move.responses),
+      drill_row(step, "in sync again after, ms", move.sync_time.count())};
 }
 
 std::vector<Json> rows_of(const DrillVerdict& verdict) {

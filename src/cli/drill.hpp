@@ -33,6 +33,14 @@ struct DrillSnapshot {
 };
 DrillSnapshot drill_snapshot_of(const Json& status);
 
+// The new primary's report on the clients, from its `events` of the kind outage.
+struct DrillClients {
+  std::optional<std::uint64_t> before{};  // Empty if there is no report.
+  std::optional<std::uint64_t> back{};    // Empty while the primary still waits for clients.
+  std::string text{};
+};
+DrillClients drill_clients_of(const std::vector<Json>& events, std::uint64_t term);
+
 // The measurements of one switchover.
 struct DrillSwitchover {
   std::string to;
@@ -44,6 +52,7 @@ struct DrillSwitchover {
   std::uint64_t probes = 0;
   std::uint64_t responses = 0;  // The number of probes that got a response.
   Milliseconds sync_time{};     // The time until the pair was in sync again.
+  DrillClients clients{};
 };
 
 struct Drill {

@@ -28,6 +28,7 @@ constexpr Milliseconds kResponsePollInterval = 5ms;
 constexpr Milliseconds kServedTimeout = 10s;
 constexpr Milliseconds kSettleTime = 1s;  // The minimum time for probing after a switchover.
 constexpr Milliseconds kDrillResponseTimeout = 30s;
+constexpr Milliseconds kClientReportTimeout = 1min;  // The broker waits for clients for 30 s.
 constexpr const char* kDefaultDrillTimeout = "5m";
 
 class DrillRun {
@@ -44,6 +45,7 @@ class DrillRun {
   Result<void> prepare();
   Result<void> switch_over_and_back();
   Result<DrillSnapshot> move(const WantedState& wanted, DrillSwitchover& made);
+  void await_clients(DrillSwitchover& made) const;
   void end_probing(bool served, DrillSwitchover& made);
   [[nodiscard]] AdminClient client_until(Steady::time_point deadline) const;
   [[nodiscard]] std::optional<DrillSnapshot> observe(const WantedState& wanted,
@@ -178,7 +180,16 @@ Result<DrillSnapshot> DrillRun::move(const WantedState& wanted, DrillSwitchover&
       return failure("the pair was not in sync again within {} ms.", timeout_.count());
     std::this_thread::sleep_for(kAdminPollInterval);
   }
+  await_clients(made);
   return *snapshot;
+}
+
+void DrillRun::await_clients(DrillSwitchover& made) const {
+  poll_until(std::min(timeout_, kClientReportTimeout), [&] {
+    const auto events = client_.ask_rows("events", Json{{"kind", "outage"}});
+    if (events) made.clients = drill_clients_of(*events, made.term);
+    return made.clients.back.has_value();
+  });
 }
 
 void DrillRun::end_probing(bool served, DrillSwitchover& made) {

@@ -81,16 +81,14 @@ std::string peer_of(const Json& status) {
   return text + (status["peer"].value("in_sync", false) ? ", in sync" : ", not in sync yet");
 }
 
-// Returns, for example, "2026-12-03 04:12:07Z, clients had no broker for 0.18 s".
+// Returns, for example, "2026-12-03 04:12:07Z, no service for 0.18 s; 9 of 9 clients back".
 std::string takeover_of(const Json& status) {
   const Json::json_pointer takeover("/failover/last_takeover");
   if (!status.contains(takeover)) return {};
   const Json& last = status[takeover];
-  const Milliseconds unserved(last.value("downtime_ms", std::int64_t{0}));
-  return fmt::format("{}, clients had no broker for {}",
-                     show_value(last, {"at", "", CommandColumn::Show::time}, Instant{}),
-                     unserved < 10s ? fmt::format("{}.{:02} s", unserved / 1s, unserved % 1s / 10ms)
-                                    : format_duration(unserved));
+  std::string text = show_value(last, {"at", "", CommandColumn::Show::time}, Instant{});
+  if (last.contains("text")) append_item(text, text_of(last, "text"));
+  return text;
 }
 
 // Returns, for example, "b takes over if this node fails. If b fails, this node goes on alone".

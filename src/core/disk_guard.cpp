@@ -62,7 +62,7 @@ DiskGuard::~DiskGuard() {
 
 void DiskGuard::start() {
   set_free_bytes(check_space());
-  probe_failed_ = !write_probe(false);
+  probe_failed_ = !write_probe("", false);
   worker_.start("disk");
   poll();
 }
@@ -102,9 +102,10 @@ void DiskGuard::poll() {
 
 void DiskGuard::check(bool syncs) {
   is_checking_ = true;
-  run([this, syncs, wanted_at = proof_wanted_at_] {
+  const std::string mark = callbacks_.mark ? callbacks_.mark() : "\n";
+  run([this, mark, syncs, wanted_at = proof_wanted_at_] {
     const std::uint64_t bytes = check_space();
-    const bool written = write_probe(syncs);
+    const bool written = write_probe(mark, syncs);
     asio::post(io_, [this, bytes, written, wanted_at] {
       is_checking_ = false;
       probe_failed_ = !written;
@@ -155,10 +156,10 @@ std::uint64_t DiskGuard::check_space() const {
 }
 
 // Returns false if the disk has failed. A full disk, or a lack of descriptors, is no failure. A
-// write of no bytes costs the device nothing, and still waits while the file system is frozen.
-bool DiskGuard::write_probe(bool syncs) {
+// write without a sync costs the device nothing, and still waits while the file system is frozen.
+bool DiskGuard::write_probe(const std::string& mark, bool syncs) {
   if (!probe_) probe_ = Descriptor::open(directory_ + "/probe", O_WRONLY | O_CREAT | O_NOFOLLOW);
-  const bool done = probe_ && ::pwrite(probe_.number(), "\n", syncs ? 1 : 0, 0) >= 0 &&
+  const bool done = probe_ && ::pwrite(probe_.number(), mark.data(), mark.size(), 0) >= 0 &&
                     (!syncs || ::fdatasync(probe_.number()) == 0);
   return done || (errno != EIO && errno != EROFS);
 }

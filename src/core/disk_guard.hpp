@@ -42,6 +42,8 @@ class DiskGuard {
     std::function<void()> reclaim;      // Called periodically while space is low.
     std::function<void(bool)> stalled;  // is_stalled() has changed.
     std::function<void()> proved;       // proved_at() has changed.
+    // Returns the content of data.dir/probe, always of one size. Called five times a second.
+    std::function<std::string()> mark{};
   };
 
   DiskGuard(asio::io_context& io, const Config& config, const CommitTimings& writes,
@@ -89,7 +91,7 @@ class DiskGuard {
   [[nodiscard]] Milliseconds waited() const;
   // The guard's thread calls these two.
   [[nodiscard]] std::uint64_t check_space() const;
-  [[nodiscard]] bool write_probe(bool syncs);
+  [[nodiscard]] bool write_probe(const std::string& mark, bool syncs);
 
   asio::io_context& io_;
   const std::string directory_;

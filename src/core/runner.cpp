@@ -301,7 +301,6 @@ void Runner::log_accepted(Instant now) {
   for (const ConnectionId id : std::exchange(accepted, {})) {
     const Connection* connection = find_connection(id);
     if (connection == nullptr) continue;
-    if (!connection->origin->admin) first_client_at_ = std::min(first_client_at_, now);
     if (!is_hidden(*connection)) log_.connected(*connection, now);
   }
 }

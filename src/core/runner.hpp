@@ -108,8 +108,6 @@ class Runner {
   // Returns the core's event loop. Once it has stopped, no posted work runs.
   [[nodiscard]] const asio::io_context& io() const { return io_; }
 
-  // Returns when the first client was accepted, or never.
-  [[nodiscard]] Instant first_client_at() const { return first_client_at_; }
   [[nodiscard]] const Clock& clock() const { return clock_; }
   [[nodiscard]] CommitTimings& timings() { return timings_; }
 
@@ -186,7 +184,6 @@ class Runner {
   std::vector<Outputs> by_sink_;
   asio::steady_timer timer_;
   Instant timer_at_ = Instant::never();
-  Instant first_client_at_ = Instant::never();
   CommitTimings timings_;
   CommitTimer commit_timer_{timings_.commit_ns};
   std::vector<std::size_t>

@@ -184,6 +184,7 @@ int serve(const Arguments& arguments) {
   bool again = true;  // A new Node is built after a loss of the role or a change of data.
   std::optional<Signals> signals;
   std::optional<CrashRecord> crash;
+  std::optional<OutageService> outages;
   Node::ExitTime exit_at;
   bool repair = arguments.action == Arguments::Action::repair;  // Applies only to the first Node.
   const auto fail = [&](const Error& error) {
@@ -206,8 +207,9 @@ int serve(const Arguments& arguments) {
       if (const auto saved = crash->save(); !saved) return report_failure(saved.error().text);
     }
     if (const auto noted = record_membership(config); !noted) return fail(noted.error());
+    if (!outages) outages.emplace(config, crash->exit_cause(), timeline, *log);
     auto node = std::make_unique<Node>(configuration, admin_socket, relay.get(), *data, counts,
-                                       alerts, *crash, timeline, log);
+                                       alerts, *crash, *outages, timeline, log);
     if (const auto started = node->start(exit_at); !started) return fail(started.error());
     if (signals->stop_requested(exit_at)) node->stop();  // It has arrived while the data were read.
     again = node->run();
@@ -217,6 +219,7 @@ int serve(const Arguments& arguments) {
     previous = data->is_reusable ? std::move(*data) : Data();
   }
   leave_address(vip_config_of(config));
+  outages->close(log_time(Clock().wall()));
   if (const auto closed = crash->close(true); !closed) log->warn("{}", closed.error().text);
   log->info("stopped");
   return 0;

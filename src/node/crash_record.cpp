@@ -28,7 +28,7 @@ std::string describe_exit(std::string_view exit) {
   return "it crashed, or was killed by a person or for lack of memory";
 }
 
-// DiskGuard writes its probe every five seconds.
+// DiskGuard syncs its probe every five seconds.
 std::string last_sign_of_life(const std::string& data_dir) {
   Instant last;
   for (const char* const name : {"/running", "/probe"})
@@ -58,6 +58,8 @@ CrashRecord::CrashRecord(const Config& config, NodeState::Role role, std::string
     cause_ = "its stored data were deleted, moved or replaced while it ran";
   } else if (!last_boot.empty()) {
     const bool has_rebooted = last_boot != boot_;
+    if (exit.starts_with("watchdog")) exit_cause_ = OutageCause::hang;
+    if (has_rebooted) exit_cause_ = OutageCause::reboot;
     const std::string at = last_sign_of_life(config.data_dir);
     cause_ = fmt::format("at about {}, {}", at,
                          has_rebooted ? "its machine lost power or crashed" : describe_exit(exit));

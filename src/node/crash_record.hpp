@@ -13,6 +13,7 @@
 #include "base/time.hpp"
 #include "broker/telemetry/problems.hpp"
 #include "config/config.hpp"
+#include "node/outage_watch.hpp"
 #include "replication/node_state.hpp"
 
 #include <optional>
@@ -43,6 +44,7 @@ class CrashRecord {
 
   // Returns when and how the previous process ended, or "" if that is no longer a problem.
   [[nodiscard]] const std::string& cause() const { return cause_; }
+  [[nodiscard]] OutageCause exit_cause() const { return exit_cause_; }
   [[nodiscard]] std::string report() const { return cause_ + "\n" + log_cut_at_; }
   // Records or ends the problems unclean_start and possible_loss. `peer` is empty while none is
   // connected. Returns whether save() is due.
@@ -53,6 +55,7 @@ class CrashRecord {
   std::string path_;
   std::string boot_;
   std::string cause_;
+  OutageCause exit_cause_ = OutageCause::crash;  // Applies only if that process left no cause.
   std::string log_cut_at_;
   Instant first_poll_at_ = Instant::never();
   Instant alone_since_ = Instant::never();  // Never: this node does not lead, or has its peer.

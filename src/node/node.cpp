@@ -28,7 +28,6 @@ constexpr Milliseconds kProbePoll = 2ms;
 constexpr Milliseconds kLongStepMin = 100ms;
 constexpr auto kPeriodicCheckInterval = 500ms;
 constexpr Milliseconds kClockStepMin = 1s;
-constexpr Milliseconds kFirstClientTimeout = 30s;  // Earlier clients have reconnected by then.
 
 // Returns null if the log is not archived.
 std::unique_ptr<Archiver> make_archiver(const std::string& directory, const Data& data,
@@ -56,16 +55,15 @@ LoginMemory make_login_memory(const std::string& secret_file) {
 
 Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data& data,
            failover::RoleCounts& counts, AlertService& alerts, CrashRecord& crash,
-           timeline::Service& timeline, std::shared_ptr<Logger> log)
+           OutageService& outages, timeline::Service& timeline, std::shared_ptr<Logger> log)
     : settings_(configuration.in_force.settings),
       config_(settings_.config),
       log_(std::move(log)),
       clock_(data.node.log_ahead),
       data_(data),
       file_(data_.node, [this](const NodeState& state) { return write_state(state); }),
-      history_(
-          config_.data_dir, [this](const std::string& text) { log_->warn("{}", text); },
-          [this](DiskGuard::Job job) { disk_guard_.run(std::move(job)); }),
+      outages_(outages),
+      history_(outages.history()),
       role_counts_(counts),
       alerts_(alerts),
       crash_(crash),
@@ -86,6 +84,10 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay
                    [this](bool stalled) { on_disk_stalled(stalled); },
                    [this] {
                      if (pair_) pair_->poll();
+                   },
+                   [this] {
+                     watch_service();
+                     return outages_.save(disk_guard_);
                    }}),
       memory_guard_(config_.memory.max_bytes),
       scrubber_(*data_.on_disk, config_, *log_, clock_.now()),
@@ -210,6 +212,7 @@ void Node::on_disk_low(bool low) {
 void Node::run_periodic_checks() {
   const std::uint64_t resident_bytes = memory_guard_.measure();
   watch_clock();
+  watch_service();  // The DiskGuard calls it more often, but not while the disk is stalled.
   scrubber_.poll(clock_.now());
   if (!disk_guard_.is_late()) disk_guard_.run([store = data_.on_disk] { store->check_files(); });
   expiries_.poll(disk_guard_, *data_.state, clock_.now());
@@ -241,6 +244,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   note_storage(problems, now);
   note_crashes(problems, now);
   admin_->diverged().poll(problems, now);
+  note_outages(problems, now);
   note_expiries(problems, now);
   standby_sinks_.close();  // A primary's sinks report over MQTT.
   if (pair_) pair_->peer_status().set_sink_problems({});
@@ -253,7 +257,6 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   problem_log_.poll(context, runner_.timings(), now);
   check_alerts(problems, now);
   take_sample(context, resident_bytes, now);
-  note_served(context, now);
   if (changed) log_memory_pressure(pressure, resident_bytes);
 }
 
@@ -351,14 +354,6 @@ void Node::take_sample(BrokerContext& context, std::uint64_t resident_bytes, Ins
   context.telemetry.notes.samples.record(std::move(stats), now);
 }
 
-// Records when the downtime ended: at the first client or, if none comes, when the listeners
-// opened.
-void Node::note_served(const BrokerContext& context, Instant now) {
-  if (!runner_.first_client_at().is_never()) return history_.served(runner_.first_client_at());
-  if (now - context.telemetry.started_at > kFirstClientTimeout)
-    history_.served(context.telemetry.started_at);
-}
-
 // ---------------------------------------------------------------- signals, reload, stop
 
 void Node::wait_for_signal() {
@@ -415,6 +410,7 @@ std::vector<std::string> Node::apply_new_config(Primary* primary, bool only_user
 void Node::stop() {
   if (!stop_at_.is_never()) return;  // Already stopping.
   stop_at_ = clock_.now() + kShutdownTimeout;
+  end_service();
   // A node that has stepped down can neither write node.state nor forward commands, so they wait
   // for its next role.
   if (after_run_ == AfterRun::restart && !disk_guard_.is_late()) admin_->set_accepting(false);

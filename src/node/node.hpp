@@ -29,6 +29,7 @@
 #include "node/config_service.hpp"
 #include "node/crash_record.hpp"
 #include "node/expiry_watch.hpp"
+#include "node/outage_service.hpp"
 #include "node/problem_log.hpp"
 #include "node/standby_sinks.hpp"
 #include "node/supervisor.hpp"
@@ -59,7 +60,7 @@ class Node {
   // `relay` is null without failover.relay.
   Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data& data,
        failover::RoleCounts& counts, AlertService& alerts, CrashRecord& crash,
-       timeline::Service& timeline, std::shared_ptr<Logger> log);
+       OutageService& outages, timeline::Service& timeline, std::shared_ptr<Logger> log);
   ~Node();
 
   // Starts as the primary if there is no peer, and otherwise as a standby. The error is for the
@@ -120,6 +121,12 @@ class Node {
   void note_expiries(Problems& problems, Instant now);
   void check_alerts(Problems& problems, Instant now);
 
+  // node_outages.cpp
+  void watch_service();
+  void begin_service(Term term);
+  void end_service();
+  void note_outages(Problems& problems, Instant now);
+
   // node_shutdown.cpp
   void end_process(int signal);
   void hand_over_and_exit();
@@ -138,7 +145,6 @@ class Node {
   void note_long_step(Milliseconds took, const std::string& operation);
   void log_memory_pressure(Pressure pressure, std::uint64_t resident_bytes) const;
   void take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now);
-  void note_served(const BrokerContext& context, Instant now);
   void wait_for_signal();
   void reload_and_log();
   void reload(bool force, Reloaded reloaded);
@@ -152,7 +158,9 @@ class Node {
   Clock clock_;
   Data& data_;
   NodeFile file_;
-  failover::RoleHistory history_;
+  OutageService& outages_;
+  failover::RoleHistory& history_;
+  bool has_role_ = false;  // Whether begin_role() has started the parts.
   failover::RoleCounts& role_counts_;
   AlertService& alerts_;
   CrashRecord& crash_;

@@ -35,6 +35,7 @@ void Node::check_alerts(Problems& problems, Instant now) {
       .steady = to_instant(std::chrono::steady_clock::now()),
       .log_time = now,
       .wall = clock_.wall()};
+  facts.outage = outages_.watch().take_alert();
   if (node.pair && stop_at_.is_never() && !is_leaving_) {
     const PairStatus& pair = *node.pair;
     if (!runner_.leads() && pair.peer.role == "primary") {

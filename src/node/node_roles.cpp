@@ -50,6 +50,8 @@ void Node::make_pair() {
   callbacks.on_report = [this](const Report& report) {
     admin_->console().on_peer_report(report);
     if (primary_) return;
+    if (report.kind == Report::Kind::roster)
+      outages_.watch().apply_roster(report.bytes, clock_.now());
     if (report.kind == Report::Kind::problems) data_.notes.problems.apply_shared(report.bytes);
     if (report.kind == Report::Kind::visits) data_.notes.connections.apply_shared(report.bytes);
     if (report.kind == Report::Kind::samples) data_.notes.samples.apply_shared(report.bytes);
@@ -81,15 +83,17 @@ void Node::make_admin(AdminSocket& admin_socket) {
   };
   methods.config_sources = [this] { return config_service_.sources(); };
   admin_.emplace(
-      AdminParts{io_, clock_, config_, certificates_, data_, archiver_.get(), history_, runner_,
+      AdminParts{io_, clock_, config_, certificates_, data_, archiver_.get(), runner_,
                  server_->bridges(), pair_.get(), alerts_, timeline_, log_, std::move(methods)},
       admin_socket);
 }
 
 Result<void> Node::begin_role() {
   note_begin();
+  if (auto started = pair_ ? pair_->start() : Result<void>(); !started) return started;
+  has_role_ = true;
+  outages_.watch().begin_run(clock_.now());
   if (!pair_) return lead();
-  if (auto started = pair_->start(); !started) return started;
   supervisor_.ready("following");
   return {};
 }
@@ -106,7 +110,8 @@ void Node::note_begin() {
                             std::string(kStarted),
                             std::string(name_of(role)),
                             pair_ ? "it has no primary yet" : "it has no peer"};
-  if (is_first_run && !crash_.cause().empty()) begun.why = "after a crash: " + crash_.cause();
+  begun.after_crash = is_first_run && !crash_.cause().empty();
+  if (begun.after_crash) begun.why = "after a crash: " + crash_.cause();
   role_counts_.add(begun);
   history_.add(std::move(begun));
 }
@@ -132,6 +137,7 @@ void Node::close_listeners() {
 
 // A node that cannot open its listeners begins no term, so that the other one can lead.
 Result<void> Node::lead() {
+  watch_service();
   const auto first = config_service_.prepare_lead().map([this](ConfigService::FirstChanges edits) {
     return config_service_.with_rollback(std::move(edits));
   });
@@ -186,6 +192,7 @@ Result<void> Node::lead() {
                          [this](LoginToCheck&& check) { server_->check_login(std::move(check)); }});
   log_->info("this node is the primary in term {}, from log position {}", term.counter,
              record->position.lsn);
+  begin_service(term);
   server_->serve();
   start_bridges();
   if (pair_) pair_->tickle_clients();
@@ -197,6 +204,7 @@ void Node::set_up_broker(BrokerContext& context) {
   primary_->broker().set_disk_low(disk_guard_.is_low());
   context.logins.known = std::move(known_logins_);
   context.telemetry.notes = std::move(data_.notes);
+  context.telemetry.notes.roster = &outages_.watch().roster();
   // Token logins may precede the first periodic check.
   context.logins.clock_ahead = clock_.ahead();
   context.logins.accepts_transport = [this](std::uint16_t listener, const TransportLogin& login) {
@@ -246,6 +254,9 @@ NodeStatus Node::status() const {
   status.store_damage = data_.store->damage().message();
   if (const auto at = scrubber_.completed_at()) status.scrubbed_ago = clock_.now() - *at;
   if (pair_) status.pair = pair_->status();
+  if (const auto last = outages_.watch().last(); last && pair_)
+    status.pair->failover.last_takeover =
+        TakeoverStatus{(last->at + last->length).ms, last->length, last->text};
   status.disk_stalled_for = disk_guard_.stalled_for();
   return status;
 }

@@ -86,6 +86,8 @@ bool LogReceiver::wants_link() const {
 }
 
 void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
+  earlier_contact_ = last_contact();
+  is_welcome_ = false;
   link_ = std::move(link);
   peer_ = link_->peer();
   PeerLink::Handlers handlers;
@@ -97,8 +99,10 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
         pair_.bridge_probe().on_frame(frame) || pair_.forwarder().on_frame(frame, link_))
       return;
     if (const auto* piece = std::get_if<ClientEndpoints>(&frame)) return clients_.apply(*piece);
-    if (std::holds_alternative<Refused>(frame) || std::holds_alternative<Welcome>(frame))
+    if (std::holds_alternative<Refused>(frame) || std::holds_alternative<Welcome>(frame)) {
+      is_welcome_ = is_welcome_ || std::holds_alternative<Welcome>(frame);
       pair_.links().on_hello_response(frame);
+    }
     if (stopped_) return;  // It has been promoted.
     if (const auto* logins = std::get_if<KnownLogins>(&frame)) {
       if (logins->begins) node_.logins.set_salt(logins->salt);
@@ -116,7 +120,12 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
     offered_ = false;
     standby_.disconnected();
     append_records();
-    if (followed) closed_at_ = clock_.now();
+    // A link that closes after a long silence does not show when the primary was lost.
+    const Instant now = clock_.now();
+    if (is_welcome_ && now - standby_.last_frame_at() < config_.failover.heartbeat_timeout) {
+      earlier_contact_ = {now, true};
+      is_welcome_ = false;
+    }
     if (followed) pair_.links().dial_now();
   };
   link_->set_handlers(std::move(handlers));

@@ -67,10 +67,13 @@ class LogReceiver {
   [[nodiscard]] Standby& standby() { return standby_; }
   [[nodiscard]] const Standby& standby() const { return standby_; }
   [[nodiscard]] bool has_link() const { return link_ != nullptr; }
-  // Returns the later of two times: the primary's last frame, and the closing of its connection,
-  // which its kernel reports when the process dies. Returns zero if there was neither.
-  [[nodiscard]] Instant last_contact() const {
-    return std::max(standby_.last_frame_at(), closed_at_);
+  struct Contact {
+    Instant at{};             // Zero if this run has followed no primary.
+    bool was_closed = false;  // The primary's end closed then, as it does when the process dies.
+  };
+  // Returns the last sign of a primary. The frames of a peer that does not lead are none.
+  [[nodiscard]] Contact last_contact() const {
+    return is_welcome_ ? Contact{standby_.last_frame_at()} : earlier_contact_;
   }
   // Returns the time since the last bytes from the primary, or 0 while some are unread. Requires a
   // link.
@@ -130,8 +133,9 @@ class LogReceiver {
   ClientMirror clients_;
   std::string last_close_reason_;  // The reason why the last link was closed.
   std::string sync_error_;
-  Instant closed_at_;      // The time when the primary's end of the last link closed.
-  Instant retry_sync_at_;  // The earliest retry of a full sync that lacked space or failed.
+  Contact earlier_contact_;
+  bool is_welcome_ = false;  // Whether the last frame of standby_ came from a primary.
+  Instant retry_sync_at_;    // The earliest retry of a full sync that lacked space or failed.
   bool sync_failed_ = false;
   bool stopped_ = false;
   bool disk_late_ = false;

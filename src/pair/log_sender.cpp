@@ -1,6 +1,7 @@
 #include "pair/log_sender.hpp"
 
 #include "base/fmt.hpp"
+#include "broker/telemetry/roster.hpp"
 #include "pair/lost_tail.hpp"
 #include "pair/pair_service.hpp"
 
@@ -46,6 +47,7 @@ void LogSender::attach_link(PeerConnector::Link link, Hello&& hello) {
   clients_.begin();
   logins_.begin_sharing();
   logins_unsent_ = true;
+  notes_.roster->restart(Roster::Copy::peer);
   notes_.problems.share_all();
   notes_.connections.share_all();
   notes_.samples.share_all();
@@ -102,6 +104,9 @@ void LogSender::replicate(Instant now) {
   if (link_ && link_->is_open()) {
     send(pair_.peer_status().frames_to_send(now));
     send(pair_.bridge_probe().frames_to_send(false));
+    if (notes_.roster->has_changes(Roster::Copy::peer) && link_ &&
+        link_->unsent_bytes() < kUnsentBytesMax)
+      send({Report{Report::Kind::roster, notes_.roster->take_changes(Roster::Copy::peer)}});
   }
   clients_.send_changes(link_.get());
   share_logins();

@@ -114,7 +114,8 @@ Json to_json(const FailoverStatus& failover) {
             {"tickle_acks", to_json(failover.tickle_acks)}};
   if (failover.last_takeover)
     json["last_takeover"] = {{"at", failover.last_takeover->at_ms},
-                             {"downtime_ms", failover.last_takeover->downtime.count()}};
+                             {"downtime_ms", failover.last_takeover->downtime.count()},
+                             {"text", failover.last_takeover->text}};
   put(json, "waiting_for", failover.waiting_for);
   json["verdict"] = to_json(failover.verdict);
   put(json, "unreachable", failover.verdict.unreachable);

@@ -91,9 +91,11 @@ struct TickleStatus {  // The tickle ACKs that make the previous primary's clien
   std::optional<std::size_t> clients_known{};  // The number of the primary's clients; standby only.
 };
 
-struct TakeoverStatus {  // The last takeover by this node.
-  std::int64_t at_ms = 0;
-  Milliseconds downtime{};  // See failover::RoleEvent.
+struct TakeoverStatus {    // See OutageWatch::Outage.
+  std::int64_t at_ms = 0;  // The end of the outage.
+  Milliseconds downtime{};
+  std::string text{};
+};  // See failover::RoleEvent.
 };
 
 struct FailoverStatus {

@@ -333,7 +333,6 @@ void PairService::execute(const failover::RoleChanged& action) {
 void PairService::execute(const failover::BeginTerm& action) {
   const Term seen = node_.file.state().term_seen;
   const PeerConnector::Link link = action.offered ? links_.receiver().release_link() : nullptr;
-  node_.history.unserved_since(links_.receiver().last_contact());
   const Result<void> led = callbacks_.lead();
   controller_.on_term_begun(led);
   if (action.offered) switchover_.on_lead_attempt(link, seen, led);

@@ -119,6 +119,8 @@ class PairService {
   [[nodiscard]] Position end() const { return links_.end(); }
   // Returns whether this node is about to stop being the primary: its role is `demoting`.
   [[nodiscard]] bool is_stepping_down() const;
+  // Returns when the interface of the virtual IP lost its carrier, or never.
+  [[nodiscard]] Instant carrier_gone_at() const { return virtual_ip_->carrier_gone_at(); }
   // Returns whether the peer's port has refused a connection since the last contact.
   [[nodiscard]] bool is_peer_dead() const { return controller_.facts().refused; }
   // Returns why the old primary has offered the lead to this node; empty if that was planned.

@@ -80,9 +80,6 @@ FailoverStatus failover_status(failover::Role role, const failover::Facts& facts
   status.since_ms = last.at.ms;
   status.event = last.event;
   status.reason = last.why;
-  const auto takeover = std::find_if(events.rbegin(), events.rend(),
-                                     [](const auto& event) { return event.unserved_for; });
-  if (takeover != events.rend()) status.last_takeover = {takeover->at.ms, *takeover->unserved_for};
   status.if_peer_dies = std::move(forecast.text);
   status.serves_if_peer_dies = forecast.serves;
   status.takeover_time = failover::takeover_time(facts, settings);

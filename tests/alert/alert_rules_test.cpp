@@ -108,6 +108,13 @@ TEST_CASE("either node reports what the other has set aside") {
   }
 }
 
+TEST_CASE("a total outage is announced at the first poll") {
+  const AlertFacts facts{.node = "a", .standing = Standing::leads, .outage = "No service."};
+  const auto message = AlertRules().poll({}, facts, Problems());
+  REQUIRE(message);
+  CHECK(message->alerts.front().event == Alert::Event::outage);
+}
+
 TEST_CASE("only an unplanned change of the primary is a failover") {
   using E = failover::Event;
   const auto died =

@@ -37,9 +37,9 @@ DrillSnapshot look_at(const char* role, std::uint64_t term, std::uint64_t lsn) {
 Drill whole() {
   Drill drill;
   drill.before = look_at("primary", 3, 100);
-  drill.switchover = {"b", 4, 105, 20ms, 80ms, 40, 30, 2'000ms};
+  drill.switchover = {"b", 4, 105, 20ms, 80ms, 40, 30, 2'000ms, {30U, 30U}};
   drill.between = look_at("standby", 4, 120);
-  drill.switchback = {"a", 5, 121, 25ms, 120ms, 44, 32, 2'100ms};
+  drill.switchback = {"a", 5, 121, 25ms, 120ms, 44, 32, 2'100ms, {30U, 30U}};
   drill.after = look_at("primary", 5, 130);
   for (DrillSnapshot* snapshot : {&drill.before, &drill.after})
     snapshot->digest = snapshot->peer_digest = "0f";
@@ -227,4 +227,20 @@ TEST_CASE("the rows name their step, and have the results as numbers") {
   CHECK(result[0] == drill_row("result", "RPO, records", 0));
   CHECK(result[1] == drill_row("result", "RTO, ms", 120));
   CHECK(result[2] == drill_row("result", "as before", true));
+}
+
+TEST_CASE("a drill passes only if the new primary reports that all clients are back") {
+  const Json began{{"term", 4}, {"clients_before", 30}};
+  const auto with = [](const std::vector<Json>& events) {
+    Drill drill = whole();
+    drill.switchover.clients = drill_clients_of(events, 4);
+    return trouble_of(drill);
+  };
+  const auto back = [](int term, int count) {
+    return Json{{"term", term}, {"clients_before", 30}, {"clients_back", count}};
+  };
+  CHECK(with({began, back(4, 30)}).empty());
+  CHECK(has(with({began, back(4, 29)}), "Not all clients returned"));
+  CHECK(has(with({back(3, 30), began}), "Not all clients returned"));
+  CHECK(has(with({back(2, 30), back(3, 30)}), "has not reported"));
 }

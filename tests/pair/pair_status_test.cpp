@@ -91,15 +91,3 @@ TEST_CASE("a fence command is not shown as the last change of the role") {
   CHECK(failover_status(failover::Role::reconciling, {}, {}, only, kNow).event ==
         failover::kFenced);
 }
-
-TEST_CASE("the last takeover is shown with the time that clients were not served") {
-  std::deque<failover::RoleEvent> events = {
-      event_of(1'000, "confirmed"), event_of(2'000, "confirmed"), event_of(3'000, "in sync")};
-  events[0].unserved_for = 900ms;
-  events[1].unserved_for = 120ms;
-  const FailoverStatus status = failover_status(failover::Role::paired, {}, {}, events, kNow);
-  REQUIRE(status.last_takeover);
-  CHECK(status.last_takeover->at_ms == 2'000);
-  CHECK(status.last_takeover->downtime == 120ms);
-  CHECK(status.event == "in sync");
-}

@@ -158,7 +158,8 @@ constexpr Command kClientCommands[] = {
     {.name = "clients kick",
      .group = Group::connections,
      .description = "Disconnects a client. The reason code is 0x98 (Administrative action). The "
-                    "will is published, and a persistent session is kept.",
+                    "will is published, and a persistent session is kept. A client that is "
+                    "missing since an outage is no longer expected back.",
      .effect = Effect::changes,
      .arguments = {kClient},
      .columns = {{"kicked", "disconnected"}}},

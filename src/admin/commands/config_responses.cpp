@@ -176,7 +176,7 @@ Alert:
   type: (alert) The row describes an alert.
   name: text The same as event.
   text: text The same as title.
-  event: (failover|whole|problem|resolved|test) The occasion of the alert.
+  event: (failover|whole|problem|resolved|test|outage) The occasion of the alert.
   kind?: text The kind of problem, as in the command problems.
   subject: text The node, client or address that the alert is about.
   title: text A short line for people.

@@ -33,6 +33,7 @@ constexpr Command kNodeCommands[] = {
                  {"failover.reason", "- reason"},
                  {"failover.last_takeover.at", "- last takeover", Show::time},
                  {"failover.last_takeover.downtime_ms", "- - downtime (ms)", Show::count},
+                 {"failover.last_takeover.text", "- - outcome"},
                  {"failover.waiting_for", "- waiting for"},
                  {"failover.verdict.serves", "- standby would serve"},
                  {"failover.verdict.reason", "- - why not"},

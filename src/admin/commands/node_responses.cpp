@@ -35,7 +35,7 @@ Failover:
     reason?: text Why it cannot.
     sent?: integer The number of packets sent.
     clients_known?: integer The number of the primary's clients that this standby knows.
-  last_takeover?: object The last takeover by this node.
+  last_takeover?: object The last outage that this process has ended.
     at
     downtime_ms: ms How long no node served clients.
     text: text The length, and how many clients are back, for people.
@@ -246,17 +246,17 @@ problems: object | Note
 
 events:
   at
-  kind: text The kind of event, as in the argument.
+  kind: text The kind of event, or note for a row that says what the list lacks.
   node: text The node that recorded the event.
   subject: text The node, client or person concerned; empty in the sum of a flood.
   topic: text The topic, or an empty text.
   code: text A stable word for the event or its cause.
   text: text The details, for people.
-  summary: text The text, together with the topic, the count and any omission.
+  summary: text The text, together with the topic and the count.
   count: integer The number of similar events that the row stands for.
   last_at?: time The time of the last of these events.
   has_more?: boolean In the first row: the limit has left out older events.
-  complete_since?: time In the first row: older events of the period are not on record.
+  complete_since?: time In a note: older events of the period are not on record.
   term?
   from?: text For a role change: the previous state of the failover rules.
   event?: text For a role change: the event that changed the state.

@@ -33,7 +33,8 @@ constexpr Command kPairCommands[] = {
      .description = "Rehearses a failover by switching over to the standby and back. Meanwhile it "
                     "connects every 10 ms, like a client. Run it on the primary. It reports log "
                     "positions, sessions and digests before and after, lost records (RPO) and "
-                    "downtime (RTO). Exits with 0 only if everything is as before; otherwise it "
+                    "downtime (RTO). Exits with 0 only if everything is as before, and all clients "
+                    "returned within 30 s of each switchover; otherwise it "
                     "reports which node is the primary and what to do.",
      .effect = Effect::changes,
      .place = Place::assisted,

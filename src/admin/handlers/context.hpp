@@ -16,7 +16,6 @@
 #include "core/data.hpp"
 #include "core/log.hpp"
 #include "core/runner.hpp"
-#include "failover/role_history.hpp"
 #include "net/bridges.hpp"
 #include "net/tls/certificates.hpp"
 #include "pair/node_status.hpp"
@@ -56,13 +55,12 @@ struct AdminParts {
   const Certificates& certificates;
   Data& data;                // Any thread may read from its store.
   const Archiver* archiver;  // Null if the log is not archived. Any thread.
-  const failover::RoleHistory& history;
   Runner& runner;
   Bridges& bridges;   // Any thread may call status() and on_pause_changed().
   PairService* pair;  // Null if there is no peer.
   AlertService& alerts;
   timeline::Service& timeline_service;  // Any thread, but see read_timeline().
-  std::shared_ptr<Logger> log;  // Any thread.
+  std::shared_ptr<Logger> log;          // Any thread.
   NodeMethods node;
 };
 

@@ -34,6 +34,7 @@ CommandHandlers make_command_handlers(const AdminContext& admin) {
   add_problem_handlers(table);
   add_alert_handlers(table);
   add_pair_handlers(table);
+  add_event_handlers(table);
   add_vip_handlers(table);
   add_diverged_handlers(table);
   add_bridge_handlers(table);

@@ -58,6 +58,7 @@ void add_node_handlers(HandlerTable& table);
 void add_problem_handlers(HandlerTable& table);
 void add_alert_handlers(HandlerTable& table);
 void add_pair_handlers(HandlerTable& table);
+void add_event_handlers(HandlerTable& table);
 void add_vip_handlers(HandlerTable& table);
 void add_diverged_handlers(HandlerTable& table);
 void add_bridge_handlers(HandlerTable& table);

@@ -20,7 +20,6 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint64_t kEventsShown = 20;
 constexpr Seconds kWatchInterval = 1s;
 
 // "mqtt on port 1883, mqtts on port 8883". A port that is open on several addresses appears once.
@@ -90,24 +89,6 @@ Result<RowSource> list_samples(const AdminContext& admin, const Json& arguments)
   return single_page(std::move(rows));
 }
 
-Json to_json(const failover::RoleEvent& event) {
-  Json json{{"at", event.at.ms},    {"term", event.term}, {"from", event.from},
-            {"event", event.event}, {"to", event.to},     {"reason", event.why}};
-  if (event.unserved_for) json["downtime_ms"] = event.unserved_for->count();
-  return json;
-}
-
-Result<RowSource> list_events(const AdminContext& admin, const Json& arguments) {
-  const auto events = ask_core(admin.io, [&admin] { return admin.history.events(); });
-  if (!events) return tl::unexpected(events.error());
-  const std::uint64_t wanted = arguments.value("limit", kEventsShown);
-  std::vector<Json> rows;
-  for (std::size_t i = events->size() - std::min<std::size_t>(wanted, events->size());
-       i < events->size(); ++i)
-    rows.push_back(to_json((*events)[i]));
-  return single_page(std::move(rows));
-}
-
 // Streams the status every second. The web console uses it to notice a dead node.
 Result<RowSource> watch_pair(const AdminContext& admin, const Json& arguments) {
   using Clock = std::chrono::steady_clock;
@@ -145,7 +126,6 @@ void add_node_handlers(HandlerTable& table) {
   table.add("status", show_status);
   table.add("health", show_health);
   table.add("history", list_samples);
-  table.add("events", list_events);
   table.add("watch", watch_pair);
   table.add("findings", list_findings);
   table.add("findings store", store_findings);

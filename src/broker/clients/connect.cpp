@@ -1,6 +1,7 @@
 #include "broker/clients/connect.hpp"
 
 #include "base/fmt.hpp"
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "broker/bridging/site.hpp"
 #include "broker/clients/admission.hpp"
@@ -23,6 +24,7 @@
 #include "broker/telemetry/audit.hpp"
 #include "broker/telemetry/client_events.hpp"
 #include "broker/telemetry/problem_notes.hpp"
+#include "broker/telemetry/roster.hpp"
 #include "mqtt/encode.hpp"
 #include "mqtt/frame.hpp"
 #include "topic/name.hpp"
@@ -247,6 +249,21 @@ mqtt::Properties connack_properties(const Step& step, const Connection& connecti
   return out;
 }
 
+// Our own tools are not expected back after an outage, and the sinks have problems of their own.
+void enter_roster(Step& step, const Connection& connection) {
+  Roster* const roster = step.context.telemetry.notes.roster;
+  if (roster == nullptr || connection.origin->admin || connection.sink) return;
+  roster->note_accepted(step.now);
+  const std::string& id = connection.client_id;
+  if (id.starts_with(kDrillClientPrefix)) return;
+  const bool may_change_id = connection.session_expiry_s == 0 || id.starts_with("auto-");
+  roster->enter(id,
+                may_change_id
+                    ? client_family(id, host_of(connection.origin->address), connection.user_name)
+                    : 0,
+                step.now);
+}
+
 }  // namespace
 
 void connect(Step& step, Connection& connection, mqtt::Connect packet) {
@@ -333,6 +350,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   connection.phase = ConnectionPhase::ready;
   connection.waits_since = Instant::never();
   enter(step.context, connection);
+  enter_roster(step, connection);
   step.context.clients.accepted.push_back(connection.id);
   connection.ack =
       step.context.policy.ack.of_client(connection.origin->listener.text(), connection.user_name)

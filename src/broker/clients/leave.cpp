@@ -8,6 +8,7 @@
 #include "broker/messages/share.hpp"
 #include "broker/sparkplug/sparkplug_takeover.hpp"
 #include "broker/telemetry/client_events.hpp"
+#include "broker/telemetry/roster.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -95,6 +96,8 @@ void close(Step& step, Connection& connection, std::string cause, WillFate will_
   if (connection.phase == ConnectionPhase::closing) return;
   report_closed(step, connection, reason, cause);
   const bool was_ready = connection.phase == ConnectionPhase::ready;
+  if (Roster* const roster = step.context.telemetry.notes.roster; was_ready && roster != nullptr)
+    roster->leave(connection.client_id, will_fate == WillFate::discard, step.now);
   revoke_routes(step.context, connection);
   if (was_ready) leave(step.context, connection);
   if (connection.phase == ConnectionPhase::verifying) step.context.logins.remove(connection.id);

@@ -8,7 +8,10 @@
 
 namespace tandemq {
 
+class Roster;
+
 struct ClientNotes {
+  Roster* roster = nullptr;  // The node sets it for its primary.
   Problems problems;
   Samples samples;
   timeline::Recorder recorder;

@@ -1,0 +1,206 @@
+#include "broker/telemetry/roster.hpp"
+
+#include "base/checksum.hpp"
+#include "base/excerpt.hpp"
+#include "base/text.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+// A change is: u8 RosterChange | varint_bytes id | varint family | varint missing_since.
+enum class RosterChange : std::uint8_t { put, erase, clear, clear_unknown, stops, steps_down };
+
+constexpr std::size_t kRosterBacklogMax = 256U << 10U;  // Bytes; a copy that lacks more restarts.
+constexpr std::size_t kRosterExamples = 3;
+constexpr std::size_t kGeneratedRunMin = 8;
+constexpr std::size_t kGeneratedLettersMin = 18;
+
+std::string roster_change(RosterChange change, std::string_view id = {}, std::uint32_t family = 0,
+                          Instant missing_since = {}) {
+  std::string bytes;
+  Writer writer(bytes);
+  writer.u8(static_cast<std::uint8_t>(change));
+  writer.varint_bytes(id);
+  writer.varint(family);
+  writer.varint(static_cast<std::uint64_t>(missing_since.ms));
+  return bytes;
+}
+
+}  // namespace
+
+// Libraries generate ids such as auto-5F0C1A2B-..., mqttjs_3fa9c01e, paho1712345678901 and
+// mosq-AbCdEfGhIjKlMnOpQr. A name with a short number, such as conveyor12, is not generated.
+std::uint32_t client_family(std::string_view client_id, std::string_view host,
+                            std::string_view user) {
+  client_id = client_id.substr(0, kExcerptMax);
+  std::size_t word = 0;
+  std::size_t hex_digits = 0;
+  for (std::size_t i = 0; i < client_id.size(); ++i) {
+    const char c = client_id[i];
+    const bool is_hex = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
+    hex_digits = is_hex ? hex_digits + 1 : 0;
+    if (!is_hex && !is_alphanumeric_or("", client_id.substr(i, 1))) word = i + 1;
+    if (hex_digits < kGeneratedRunMin && i + 1 - word < kGeneratedLettersMin) continue;
+    const std::uint64_t hash = checksum(client_id.substr(0, word), checksum(host, checksum(user)));
+    return static_cast<std::uint32_t>(hash) | 1U;
+  }
+  return 0;
+}
+
+void Roster::note_accepted(Instant now) {
+  count_.first_accepted_at = std::min(count_.first_accepted_at, now);
+}
+
+void Roster::enter(std::string_view client_id, std::uint32_t family, Instant now) {
+  const std::string id = excerpt(client_id);
+  const std::size_t absent = count_.awaited + count_.missing;
+  const bool stands_in = family != 0 && absent > 0 && !members_.contains(id);
+  put(id, {{}, family, roll_, stands_in});
+  if (stands_in) ++stand_ins_[family];
+  if (stands_in || count_.awaited + count_.missing < absent) count_.last_return_at = now;
+}
+
+void Roster::leave(std::string_view client_id, bool has_said_goodbye, Instant now) {
+  const auto member = members_.find(excerpt(client_id));
+  if (member == members_.end()) return;
+  if (!has_said_goodbye && now >= hold_from_)
+    return put(member->first, {{}, member->second.family});
+  erase(member);
+}
+
+bool Roster::forget(std::string_view client_id) {
+  const auto member = members_.find(excerpt(client_id));
+  if (member == members_.end()) return false;
+  erase(member);
+  return true;
+}
+
+void Roster::call_roll(bool has_lost_connections) {
+  count_ = {members_.size() - count_.missing, count_.awaited, count_.missing};
+  if (!has_lost_connections) return;
+  ++roll_;
+  count_.awaited = count_.before;
+  stand_ins_.clear();
+}
+
+std::vector<std::string> Roster::sweep(bool gives_up, Instant now) {
+  std::vector<std::string> given_up;
+  if (count_.awaited + count_.missing == 0) return given_up;
+  auto next = members_.lower_bound(swept_to_);
+  for (std::size_t visited = 0; visited < kPage && next != members_.end(); ++visited) {
+    const auto one = next++;
+    const auto& [id, member] = *one;
+    if (member.roll == roll_) continue;
+    const bool is_missing = member.missing_since.ms != 0;
+    const Milliseconds kept_for = member.family == 0 ? kMissingFor : kGeneratedMissingFor;
+    if (take_stand_in(member.family) || (is_missing && now >= member.missing_since + kept_for)) {
+      erase(one);
+      continue;
+    }
+    if (!is_missing && !gives_up) continue;
+    if (!is_missing) {
+      given_up.push_back(id);
+      put(id, {now, member.family});
+    }
+    if (examples_.size() < kRosterExamples && std::ranges::count(examples_, id) == 0)
+      examples_.push_back(id);
+    if (count_.missing > kMissingMax) erase(one);
+  }
+  swept_to_ = next == members_.end() ? "" : next->first;
+  return given_up;
+}
+
+void Roster::clear(bool is_known) {
+  *this = Roster();
+  is_known_ = is_known;
+}
+
+void Roster::put(const std::string& id, const Member& member) {
+  const auto [found, is_new] = members_.try_emplace(id);
+  if (!is_new) uncount(*found);
+  found->second = member;
+  if (member.roll != roll_) ++(member.missing_since.ms != 0 ? count_.missing : count_.awaited);
+  publish(roster_change(RosterChange::put, id, member.family, member.missing_since));
+}
+
+void Roster::erase(Members::iterator member) {
+  uncount(*member);
+  publish(roster_change(RosterChange::erase, member->first));
+  members_.erase(member);
+}
+
+void Roster::uncount(const Members::value_type& member) {
+  if (member.second.missing_since.ms != 0) {
+    --count_.missing;
+    std::erase(examples_, member.first);
+  } else if (member.second.roll != roll_) {
+    --count_.awaited;
+  } else if (member.second.stands_in) {
+    take_stand_in(member.second.family);
+  }
+}
+
+bool Roster::take_stand_in(std::uint32_t family) {
+  const auto found = stand_ins_.find(family);
+  if (found == stand_ins_.end()) return false;
+  if (--found->second == 0) stand_ins_.erase(found);
+  return true;
+}
+
+// ---------------------------------------------------------------- the copies
+
+void Roster::publish(const std::string& change) {
+  for (Backlog& one : backlogs_) {
+    if (!one.restarts) one.changes += change;
+    if (one.changes.size() > kRosterBacklogMax) one = {};
+  }
+}
+
+void Roster::say(Farewell word) {
+  publish(roster_change(word == Farewell::stops ? RosterChange::stops : RosterChange::steps_down));
+}
+
+std::string Roster::take_changes(Copy copy) {
+  Backlog& due = backlogs_[static_cast<std::size_t>(copy)];
+  if (due.restarts)
+    due = {false, "", roster_change(is_known_ ? RosterChange::clear : RosterChange::clear_unknown)};
+  std::string bytes = std::exchange(due.changes, {});
+  if (!due.next) return bytes;
+  auto next = members_.lower_bound(*due.next);
+  for (std::size_t visited = 0; visited < kPage && next != members_.end(); ++visited, ++next)
+    bytes += roster_change(RosterChange::put, next->first, next->second.family,
+                           next->second.missing_since);
+  due.next = next == members_.end() ? std::nullopt : std::optional(next->first);
+  return bytes;
+}
+
+void Roster::apply(ByteView changes) {
+  for (Reader reader(changes); reader.size() > 0;) {
+    const auto change = static_cast<RosterChange>(reader.u8());
+    const ByteView id = reader.varint_bytes();
+    const auto family = static_cast<std::uint32_t>(reader.varint());
+    const Instant missing_since{static_cast<std::int64_t>(reader.varint())};
+    if (!reader.ok()) break;
+    switch (change) {
+      case RosterChange::put:
+        put(excerpt(id), {missing_since, family});
+        break;
+      case RosterChange::erase:
+        forget(id);
+        break;
+      case RosterChange::clear:
+      case RosterChange::clear_unknown:
+        clear(change == RosterChange::clear);
+        break;
+      case RosterChange::stops:
+      case RosterChange::steps_down:
+        farewell_ = change == RosterChange::stops ? Farewell::stops : Farewell::steps_down;
+        break;
+    }
+  }
+}
+
+}  // namespace tandemq
