@@ -331,7 +331,7 @@ void visit_unlogged(F& f, M& m) {
     f.name("vip address", vip, kFrameBytesMax), f.rows("sink problems", sinks);
   } else if constexpr (std::is_same_v<T, Report>) {
     auto& [kind, bytes] = m;
-    f.one_of("kind", kind, Report::Kind::networks), f.name("bytes", bytes, Report::kBytesMax);
+    f.one_of("kind", kind, Report::Kind::timeline), f.name("bytes", bytes, Report::kBytesMax);
   } else if constexpr (std::is_same_v<T, BridgeProbes>) {
     auto& [asks, answers, steps] = m;
     f.fixed("asks", asks), f.fixed("answers", answers), f.steps("steps", steps);

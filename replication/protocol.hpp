@@ -252,8 +252,8 @@ struct Readiness {
 struct Report {
   enum class Kind : std::uint8_t {
     problems,  // The primary's changed rows; see broker/telemetry/problems.hpp.
-    visits,    // The same of connection_history.hpp.
-    samples,   // The same of samples.hpp.
+    visits,    // Only earlier versions send this kind and the next, which are ignored.
+    samples,
     console,   // The used login codes and the logouts; see admin/console_service.hpp.
     findings,  // See admin/monitoring/findings.hpp.
     backups,   // The state of the scheduled backups.
@@ -263,6 +263,7 @@ struct Report {
     roster,    // See broker/telemetry/roster.hpp.
     expiries,  // See node/expiry_watch.hpp.
     networks,  // See ConsoleLogins::known_networks().
+    timeline,  // See timeline/service.hpp.
   };
   static constexpr std::size_t kBytesMax = 4U << 20U;
   Kind kind{};

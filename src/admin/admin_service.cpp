@@ -5,6 +5,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/http/socket_group.hpp"
+#include "admin/monitoring/change_entry.hpp"
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/version.hpp"
@@ -139,6 +140,8 @@ Result<void> AdminService::start() {
                             owner = std::make_shared<DownloadOwner>()](AdminCall&& call) {
     call.at = parts_.clock.now();
     owner->attribute(call);
+    if (auto entry = change_entry(call, parts_.clock.wall()))
+      parts_.timeline_service.add(std::move(*entry));
     if (!is_automatic_pull(call) && !reads->is_repeat(call)) audit_log_.put(std::move(call));
   };
   if (parts_.pair != nullptr) {

@@ -18,7 +18,8 @@ constexpr std::array kMachineProblems = {
     ProblemKind::kubernetes_api,  ProblemKind::relay_failed,   ProblemKind::resyncing,
     ProblemKind::archive_stalled, ProblemKind::no_backup,      ProblemKind::config_refused,
     ProblemKind::alert_failed,    ProblemKind::duplicate_node, ProblemKind::unclean_start,
-    ProblemKind::set_aside,       ProblemKind::deleted_user,   ProblemKind::audit_failed};
+    ProblemKind::set_aside,       ProblemKind::deleted_user,   ProblemKind::audit_failed,
+    ProblemKind::timeline_failed};
 // The problems that stop the service or endanger the data.
 constexpr std::array kUrgentProblems = {
     ProblemKind::disk_full,           ProblemKind::store_damaged,     ProblemKind::disk_stalled,

@@ -73,12 +73,11 @@ std::vector<AlertChannelStatus> AlertService::channels() const {
   return all;
 }
 
-// Completes a message, and adds its alerts to the recent ones.
+// Completes a message, and keeps its alerts for take_queued().
 AlertSender::Message AlertService::seal(AlertMessage message) {
   message.id = encode_hex(Entropy().take());
   message.cluster = cluster_;
-  recent_.insert(recent_.end(), message.alerts.begin(), message.alerts.end());
-  while (recent_.size() > kRecentMax) recent_.pop_front();
+  queued_.insert(queued_.end(), message.alerts.begin(), message.alerts.end());
   return std::make_shared<const AlertMessage>(std::move(message));
 }
 

@@ -12,10 +12,10 @@
 
 #include <array>
 #include <cstddef>
-#include <deque>
 #include <functional>
 #include <future>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace tandemq {
@@ -23,7 +23,6 @@ namespace tandemq {
 class AlertService {
  public:
   static constexpr Milliseconds kHeartbeatInterval = 1min;
-  static constexpr std::size_t kRecentMax = 200;
 
   using Write = std::function<void(const std::string&)>;
   struct Test {
@@ -44,8 +43,8 @@ class AlertService {
 
   // Returns the channels that are set.
   [[nodiscard]] std::vector<AlertChannelStatus> channels() const;
-  // Returns the last alerts that this process has queued, oldest first.
-  [[nodiscard]] const std::deque<Alert>& recent() const { return recent_; }
+  // Returns the alerts that were queued since the last call, oldest first, for the timeline.
+  std::vector<Alert> take_queued() { return std::exchange(queued_, {}); }
 
  private:
   AlertSender& sender(AlertChannel channel) { return senders_[static_cast<std::size_t>(channel)]; }
@@ -61,7 +60,7 @@ class AlertService {
   std::array<AlertSender, kAlertChannelNames.size()> senders_;  // By AlertChannel.
   std::array<bool, kAlertChannelNames.size()> is_logged_{};     // The failure of each channel.
   Instant heartbeat_at_;                                        // The steady time of the next one.
-  std::deque<Alert> recent_;
+  std::vector<Alert> queued_;
 };
 
 }  // namespace tandemq

@@ -1,6 +1,7 @@
 #include "cli/dispatch.hpp"
 
 #include "base/fmt.hpp"
+#include "base/format.hpp"
 #include "base/platform.hpp"
 #include "base/utf8.hpp"
 #include "cli/config_command.hpp"
@@ -27,6 +28,7 @@
 #include "cli/status_screen.hpp"
 #include "cli/terminal.hpp"
 #include "os/files.hpp"
+#include "os/moment.hpp"
 
 #include <chrono>
 #include <cstdlib>
@@ -297,6 +299,20 @@ constexpr CliCommand kCliCommands[] = {
     {"tls issue", run_tls_issue},
 };
 
+// Converts the times to UTC, because the broker may have another time zone. The broker reports an
+// invalid one.
+void resolve_times(Request& request) {
+  Instant earliest;
+  for (const CommandArgument& argument : request.command->arguments) {
+    const auto found = request.arguments.find(std::string(argument.name));
+    if (argument.type != CommandArgument::Type::time || found == request.arguments.end()) continue;
+    const auto moment = parse_moment(found->get<std::string>(), request.now, earliest);
+    if (!moment) continue;
+    *found = format_rfc3339(*moment);
+    earliest = *moment;
+  }
+}
+
 }  // namespace
 
 CliHandler find_cli_handler(std::string_view command) {
@@ -310,6 +326,7 @@ int run_command(Request request) {
       !supported)
     return print_error(supported.error());
   request.now = wall_time();
+  resolve_times(request);
   for (const CommandArgument& argument : request.command->arguments) {
     if (argument.name == "author") request.arguments.emplace("author", login_name());
     // Paths are made absolute, because the broker has a different working directory.

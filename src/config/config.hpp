@@ -66,6 +66,7 @@ struct Config {
   LimitsConfig limits;
   MqttConfig mqtt;
   StoreConfig store;
+  TimelineConfig timeline;
   MemoryConfig memory;
   ReplicationConfig replication;
   FollowerConfig follower;

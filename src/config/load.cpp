@@ -103,6 +103,7 @@ void fit_to_disk(Config& config, std::uint64_t disk_bytes,
   limit("store.min_free_bytes", store.min_free_bytes, std::min(share(16), store.low_bytes));
   limit("store.low_bytes", store.low_bytes, std::max(share(4), store.min_free_bytes));
   limit("store.log_keep_bytes", store.log_keep_bytes, share(64));
+  limit("timeline.max_bytes", config.timeline.max_bytes, share(32));
   limit("replication.log_keep_bytes", config.replication.log_keep_bytes, share(8));
 }
 

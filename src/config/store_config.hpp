@@ -1,5 +1,5 @@
-// The store.* and memory.* settings for the WAL, the tables and the caches. Plain values, owned by
-// a Config. options/options_node.cpp and options_limits.cpp describe each one.
+// The store.*, timeline.* and memory.* settings for the files and the caches. Plain values, owned
+// by a Config. options/options_node.cpp and options_limits.cpp describe each one.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,11 @@ struct StoreConfig {
   std::uint64_t min_free_bytes = 134'217'728;          // The free space needed to start.
   std::string archive_dir;                             // Empty if the WAL is not archived.
   std::uint64_t scrub_bytes_per_day = 10'737'418'240;  // 0 disables scrubbing.
+};
+
+struct TimelineConfig {
+  std::uint32_t keep_days = 30;
+  std::uint64_t max_bytes = 99'614'720;
 };
 
 struct MemoryConfig {

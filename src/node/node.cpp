@@ -9,7 +9,6 @@
 #include "os/entropy.hpp"
 #include "os/tick.hpp"
 
-#include <array>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -107,12 +106,18 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay
   server_.emplace(MqttServer::Parts{io_, clock_, config_, certificates_, runner_,
                                     pair_ ? &pair_->clients() : nullptr, log_});
   make_admin(admin_socket);
+  poll_timeline();
+  if (pair_)
+    timeline_.set_listener(
+        [this] { asio::post(io_, [this] { pair_->links().share_timeline(); }); });
 }
 
 Node::~Node() {
   io_.stop();  // Fails the commands that wait for a node that never started.
   admin_.reset();
   server_.reset();
+  timeline_.set_listener(nullptr);
+  drain_recorder();
 }
 
 Result<void> Node::start(ExitTime exit_at) {
@@ -224,6 +229,7 @@ void Node::run_periodic_checks() {
     check_as_primary(primary, resident_bytes, now);
   };
   runner_.post(as_primary, [this] { check_as_standby(); });
+  asio::post(io_, [this] { poll_timeline(); });  // The checks may record entries.
   check_timer_.expires_at(next_tick(kPeriodicCheckInterval));
   check_timer_.async_wait([this](const asio::error_code& error) {
     if (!error) run_periodic_checks();
@@ -330,28 +336,9 @@ void Node::note_storage(Problems& problems, Instant now) const {
   note(ProblemKind::config_refused, config_service_.problem());
   note(ProblemKind::archive_stalled, archiver_ ? archiver_->error() : "");
   note(ProblemKind::audit_failed, admin_->audit().problem());
+  const bool has_disk_problem = disk_guard_.is_late() || disk_guard_.is_low();
+  note(ProblemKind::timeline_failed, has_disk_problem ? "" : timeline_.problem());
   note(ProblemKind::no_backup, problem_log_.backups().problem());
-}
-
-void Node::take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now) {
-  if (!context.telemetry.notes.samples.is_due(now)) return;
-  const auto sum = [](const std::array<std::uint64_t, 3>& by_qos) {
-    return by_qos[0] + by_qos[1] + by_qos[2];
-  };
-  Samples::Stats stats;
-  stats.connections = context.clients.connections.size();
-  stats.connects = context.telemetry.counters.connections_accepted;
-  stats.received = sum(context.telemetry.counters.messages_received);
-  stats.sent = sum(context.telemetry.counters.messages_sent);
-  stats.queued = context.state.queued_count();
-  stats.deepest_queue = context.state.deepest_queue();
-  stats.dropped = context.telemetry.drops.total();
-  stats.commit_ns = runner_.timings().commit_ns.snapshot();
-  stats.fsync_ns = runner_.timings().fsync_ns.snapshot();
-  stats.memory_bytes = resident_bytes;
-  stats.disk_free_bytes = disk_guard_.free_bytes();
-  if (pair_) stats.lag_records = pair_->status().replication.lag_records;
-  context.telemetry.notes.samples.record(std::move(stats), now);
 }
 
 // ---------------------------------------------------------------- signals, reload, stop

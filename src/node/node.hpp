@@ -37,6 +37,7 @@
 #include "pair/node_status.hpp"
 #include "pair/pair_service.hpp"
 #include "replication/node_file.hpp"
+#include "timeline/samples.hpp"
 #include "timeline/service.hpp"
 
 #include <chrono>
@@ -110,6 +111,8 @@ class Node {
   [[nodiscard]] CoreStats stats() const;
 
   // node_audit.cpp
+  void note_changes(std::string_view author, std::uint64_t version,
+                    const std::vector<std::string>& lines);
   void audit_signal(bool has_reloaded);
   void audit_own_settings(const Config& before);
 
@@ -126,6 +129,11 @@ class Node {
   void begin_service(Term term);
   void end_service();
   void note_outages(Problems& problems, Instant now);
+
+  // node_timeline.cpp
+  void poll_timeline();
+  void drain_recorder();  // Passes the recorded entries and the alerts to the timeline.
+  void take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now);
 
   // node_shutdown.cpp
   void end_process(int signal);
@@ -144,7 +152,6 @@ class Node {
   void check_as_standby();
   void note_long_step(Milliseconds took, const std::string& operation);
   void log_memory_pressure(Pressure pressure, std::uint64_t resident_bytes) const;
-  void take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now);
   void wait_for_signal();
   void reload_and_log();
   void reload(bool force, Reloaded reloaded);
@@ -165,6 +172,7 @@ class Node {
   AlertService& alerts_;
   CrashRecord& crash_;
   timeline::Service& timeline_;
+  timeline::Sampler sampler_;
   bool has_reported_lead_ = false;  // Whether alerts_ has learnt why this node leads.
   Certificates& certificates_;
   Relay* const relay_;

@@ -1,5 +1,6 @@
 // Node: audits changes of the configuration, which need not come from a command.
 #include "admin/commands/audit_rules.hpp"
+#include "admin/monitoring/change_entry.hpp"
 #include "config/reload.hpp"
 #include "node/node.hpp"
 #include "settings/item_changes.hpp"
@@ -12,8 +13,15 @@ std::function<void()> Node::audit_of(const ConfigProposal& proposal) {
   std::vector<std::string> lines = proposal.setting_lines;
   lines.insert(lines.end(), proposal.file_lines.begin(), proposal.file_lines.end());
   return [this, author = proposal.author, version = proposal.version, lines = std::move(lines)] {
-    admin_->audit().put_changes(author, version, lines);
+    note_changes(author, version, lines);
   };
+}
+
+void Node::note_changes(std::string_view author, std::uint64_t version,
+                        const std::vector<std::string>& lines) {
+  admin_->audit().put_changes(author, version, lines);
+  if (auto entry = change_entry(author, version, lines, clock_.wall()))
+    timeline_.add(std::move(*entry));
 }
 
 void Node::audit_signal(bool has_reloaded) {
@@ -30,7 +38,7 @@ void Node::audit_own_settings(const Config& before) {
   std::vector<std::string> lines;
   for (const ReloadChange& change : compare(before, config_))
     if (!is_setting(kind_of_item(change.key))) lines.push_back(describe_change(change));
-  admin_->audit().put_changes(author_of(NodeChangeKind::reload, config_.node_id), 0, lines);
+  note_changes(author_of(NodeChangeKind::reload, config_.node_id), 0, lines);
 }
 
 }  // namespace tandemq

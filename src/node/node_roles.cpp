@@ -48,17 +48,19 @@ void Node::make_pair() {
   callbacks.status = [this] { return status(); };
   callbacks.reports = [this] { return admin_->console().reports(); };
   callbacks.on_report = [this](const Report& report) {
+    if (report.kind == Report::Kind::timeline) {
+      timeline_.on_report(report.bytes);
+      pair_->links().share_timeline();
+    }
     admin_->console().on_peer_report(report);
     if (primary_) return;
     if (report.kind == Report::Kind::roster)
       outages_.watch().apply_roster(report.bytes, clock_.now());
     if (report.kind == Report::Kind::problems) data_.notes.problems.apply_shared(report.bytes);
-    if (report.kind == Report::Kind::visits) data_.notes.connections.apply_shared(report.bytes);
-    if (report.kind == Report::Kind::samples) data_.notes.samples.apply_shared(report.bytes);
   };
   pair_ = std::make_unique<PairService>(
       NodeParts{io_, clock_, settings_, data_, file_, history_, role_counts_, runner_, disk_guard_,
-                known_logins_, incarnation_, log_, relay_},
+                known_logins_, incarnation_, log_, timeline_, relay_},
       std::move(callbacks));
 }
 
@@ -82,6 +84,7 @@ void Node::make_admin(AdminSocket& admin_socket) {
     config_service_.run(std::move(call), std::move(done));
   };
   methods.config_sources = [this] { return config_service_.sources(); };
+  methods.drain_recorder = [this] { drain_recorder(); };
   admin_.emplace(
       AdminParts{io_, clock_, config_, certificates_, data_, archiver_.get(), runner_,
                  server_->bridges(), pair_.get(), alerts_, timeline_, log_, std::move(methods)},

@@ -133,6 +133,7 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
   if (is_incomplete(file_.state())) hello.history = data_.rescue->terms();
   link_->send(standby_.connected(std::move(hello), clock_.now()));
   pair_.peer_status().resend();
+  node_.timeline_service.begin_link();
   drain();
 }
 

@@ -67,6 +67,10 @@ class LogReceiver {
   [[nodiscard]] Standby& standby() { return standby_; }
   [[nodiscard]] const Standby& standby() const { return standby_; }
   [[nodiscard]] bool has_link() const { return link_ != nullptr; }
+  // Returns the link once the primary has welcomed this node, and otherwise null.
+  [[nodiscard]] PeerLink* welcomed_link() const {
+    return standby_.phase() == Standby::Phase::greeting ? nullptr : link_.get();
+  }
   struct Contact {
     Instant at{};             // Zero if this run has followed no primary.
     bool was_closed = false;  // The primary's end closed then, as it does when the process dies.

@@ -15,7 +15,7 @@ namespace {
 // Limits how long a record waits behind shared logins and notes.
 constexpr std::size_t kUnsentBytesMax = 256U << 10U;
 constexpr std::size_t kLoginsPerFrame = 4'096;
-constexpr std::size_t kNoteBytesPerFrame = 64U << 10U;  // For each kind of note.
+constexpr std::size_t kNoteBytesPerFrame = 64U << 10U;
 constexpr Milliseconds kNotesInterval = 1s;
 
 }  // namespace
@@ -49,8 +49,7 @@ void LogSender::attach_link(PeerConnector::Link link, Hello&& hello) {
   logins_unsent_ = true;
   notes_.roster->restart(Roster::Copy::peer);
   notes_.problems.share_all();
-  notes_.connections.share_all();
-  notes_.samples.share_all();
+  node_.timeline_service.begin_link();
   peer_ = link_->peer();
   peer_end_ = hello.end;
   pair_.peer_status().resend();
@@ -172,12 +171,8 @@ void LogSender::share_notes(Instant now) {
   if (!link_ || !link_->is_open()) return;
   if (now - notes_at_ < kNotesInterval || link_->unsent_bytes() > kUnsentBytesMax) return;
   notes_at_ = now;
-  const auto share = [this](Report::Kind kind, std::string bytes) {
-    if (!bytes.empty()) link_->send(Report{kind, std::move(bytes)});
-  };
-  share(Report::Kind::problems, notes_.problems.take_unshared(kNoteBytesPerFrame));
-  share(Report::Kind::visits, notes_.connections.take_unshared(kNoteBytesPerFrame));
-  share(Report::Kind::samples, notes_.samples.take_unshared(kNoteBytesPerFrame));
+  std::string problems = notes_.problems.take_unshared(kNoteBytesPerFrame);
+  if (!problems.empty()) link_->send(Report{Report::Kind::problems, std::move(problems)});
 }
 
 void LogSender::query_peer(const PeerConnector::Link& link, Hello&& hello) {

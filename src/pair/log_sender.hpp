@@ -42,7 +42,7 @@ class LogSender {
   void query_peer(const PeerConnector::Link& link, Hello&& hello);
 
   [[nodiscard]] bool has_link() const { return link_ != nullptr; }
-  [[nodiscard]] const PeerLink& link() const { return *link_; }  // Requires has_link().
+  [[nodiscard]] PeerLink& link() const { return *link_; }  // Requires has_link().
   // Returns the peer's node.id; empty if it has never been seen.
   [[nodiscard]] const std::string& peer() const { return peer_; }
   // Returns the end of the peer's log, as reported in its last handshake.
@@ -56,8 +56,8 @@ class LogSender {
   void send(std::vector<Frame>&& frames);
   // Sends the standby the verified logins that it lacks, unless the link has a backlog.
   void share_logins();
-  // Sends the standby new client problems, connection history and console samples, at most once a
-  // second and unless the link has a backlog.
+  // Sends the standby the changed problems, at most once a second and unless the link has a
+  // backlog.
   void share_notes(Instant now);
 
   const NodeParts& node_;

@@ -12,6 +12,7 @@
 #include "failover/role_history.hpp"
 #include "pair/node_settings.hpp"
 #include "replication/node_file.hpp"
+#include "timeline/service.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -39,6 +40,7 @@ struct NodeParts {
   LoginMemory& logins;  // The known logins, used until this node becomes the primary.
   std::uint64_t incarnation;
   std::shared_ptr<Logger> log;
+  timeline::Service& timeline_service;
   Relay* relay = nullptr;  // Null without failover.relay.
 
   [[nodiscard]] const Config& config() const { return settings.config; }

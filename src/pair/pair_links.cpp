@@ -45,6 +45,15 @@ void PairLinks::stop() {
 
 // ---------------------------------------------------------------- connections
 
+void PairLinks::share_timeline() {
+  constexpr std::size_t kLinkBacklogMax = 64U << 10U;  // Bytes.
+  if (!receiver_ || node_.is_follower() || !has_link()) return;
+  PeerLink* const link = leads() ? &sender_->link() : receiver_->welcomed_link();
+  if (link == nullptr || !link->is_open() || link->unsent_bytes() > kLinkBacklogMax) return;
+  std::string report = node_.timeline_service.take_report();
+  if (!report.empty()) link->send(Report{Report::Kind::timeline, std::move(report)});
+}
+
 bool PairLinks::has_link() const {
   return leads() ? sender_->has_link() : receiver_->has_link();
 }

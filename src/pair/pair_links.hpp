@@ -44,6 +44,8 @@ class PairLinks {
   // Dials the peer without delay after it has closed the link, because a refused connection shows
   // that its process is dead.
   void dial_now();
+  // Sends the timeline's next report, unless the link is not ready or has a backlog.
+  void share_timeline();
   void stop();
 
   [[nodiscard]] bool leads() const { return feed_ != nullptr; }

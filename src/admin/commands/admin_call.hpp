@@ -31,6 +31,7 @@ struct AdminCall {
   std::string forwarded_by{};  // The standby that forwarded the call, or empty.
   std::optional<ConsoleRole> role{};  // Unset for the admin socket, which may run every command.
   bool is_signal = false;             // True for a reload by SIGHUP, whose sender is unknown.
+  bool is_forwarded = false;          // True if this node has passed the call on to its primary.
 };
 
 // Checks that the caller's role may run the command. The error is for the caller.

@@ -8,8 +8,8 @@ constexpr Command kAlertCommands[] = {
     {.name = "alert list",
      .group = Group::monitoring,
      .description = "Lists the alert channels and the recent alerts of this node. A channel shows "
-                    "its last success or error; --json adds counters and the full alerts. Both "
-                    "start empty when the process starts.",
+                    "its last success or error; --json adds counters and the full alerts. The "
+                    "counters start at zero when the process starts.",
      .effect = Effect::reads_sensitive,
      .place = Place::node,
      .response = Response::rows,

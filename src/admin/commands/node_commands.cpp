@@ -177,16 +177,18 @@ constexpr Command kNodeCommands[] = {
     {.name = "history",
      .group = Group::monitoring,
      .description =
-         "Shows the load over the last few hours. It covers connections, message rates, queues, "
-         "drops, commit times, memory and disk. The broker samples every 10 s and keeps 24 hours; "
-         "the standby has a copy. --rows=8640 --minutes=1440 shows every sample.",
+         "Shows the load over time. It covers connections, message rates, queues, drops, commit "
+         "times, memory and disk. The primary samples every 10 s, and both nodes keep the samples "
+         "in the timeline. GAP is the time without samples since the previous row.",
      .effect = Effect::reads,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {number("minutes", 1'440, "How far to go back (default: 60)."),
+     .arguments = {kSince, kUntil,
+                   number("minutes", 43'200,
+                          "The length of the period (default without --since: 60)."),
                    number("rows", 8'640,
                           "The maximum number of rows (default: 30). Each row shows averages, but "
-                          "peaks for commit times and the longest queue.")},
+                          "the worst commit times, longest queue and free disk space.")},
      .columns = {{"at", "TIME", Show::time},
                  {"connections", "CLIENTS", Show::count},
                  {"connects_per_s", "NEW/S", Show::count, 7},
@@ -194,12 +196,13 @@ constexpr Command kNodeCommands[] = {
                  {"sent_per_s", "OUT/S", Show::count},
                  {"queued", "QUEUED", Show::count},
                  {"deepest_queue", "LONGEST", Show::count, 6},
-                 {"dropped_per_s", "DROPPED/S", Show::count, 1},
+                 {"dropped", "DROPPED", Show::count, 1},
                  {"commit_p99_ms", "COMMIT MS", Show::text, 2},
                  {"fsync_p99_ms", "FSYNC MS", Show::text, 8},
                  {"memory_bytes", "MEMORY", Show::bytes, 3},
                  {"disk_free_bytes", "DISK FREE", Show::bytes, 4},
-                 {"lag_records", "STANDBY LAG", Show::count, 5}}},
+                 {"lag_records", "STANDBY LAG", Show::count, 5},
+                 {"gap_ms", "GAP", Show::duration}}},
 
     {.name = "wait",
      .group = Group::monitoring,

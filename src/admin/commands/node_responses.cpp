@@ -270,7 +270,10 @@ events:
   set_aside?: integer The number of acknowledged messages that are set aside.
 
 history:
-  at: time The time of the sample.
+  at: time The time of the row's first sample.
+  covered_ms: integer The time that the row's samples cover. In milliseconds.
+  gap_ms?: integer The time without samples since the previous row. In milliseconds.
+  dropped: integer The number of dropped messages.
   connections: number Connected clients.
   connects_per_s: number New connections per second.
   received_per_s: number Messages from clients per second.

@@ -2,8 +2,8 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/config_edit.hpp"
 #include "admin/handlers/handlers.hpp"
+#include "admin/handlers/timeline_query.hpp"
 #include "alert/alert_service.hpp"
-#include "alert/alert_text.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/options/options.hpp"
@@ -50,18 +50,21 @@ Json alert_channel_row(const AlertChannelStatus& channel) {
 }
 
 Result<RowSource> list_alerts(const AdminContext& admin, const Json& arguments) {
-  const auto seen = ask_core(
-      admin.io, [&admin] { return std::pair(admin.alerts.channels(), admin.alerts.recent()); });
-  if (!seen) return tl::unexpected(seen.error());
+  const auto channels = ask_core(admin.io, [&admin] { return admin.alerts.channels(); });
+  if (!channels) return tl::unexpected(channels.error());
+  const auto page = read_timeline(admin, {.kinds = {timeline::Kind::alert}});
+  if (!page) return tl::unexpected(page.error());
   std::vector<Json> rows;
-  for (const AlertChannelStatus& channel : seen->first) rows.push_back(alert_channel_row(channel));
+  for (const AlertChannelStatus& channel : *channels) rows.push_back(alert_channel_row(channel));
   std::size_t left = arguments.value("limit", kRecentAlertsShown);
-  for (auto one = seen->second.rbegin(); one != seen->second.rend() && left > 0; ++one, --left) {
-    const Json alert = to_json(*one);
+  for (auto entry = page->entries.rbegin(); entry != page->entries.rend() && left > 0; ++entry) {
+    Json alert = parse_json(entry->data).value_or(Json());
+    if (entry->node != admin.node_id || !alert.is_object()) continue;
+    --left;
     rows.push_back({{"type", "alert"}, {"name", alert["event"]}, {"text", alert["title"]}});
     rows.back().update(alert);
   }
-  if (seen->first.empty()) rows.push_back({{"note", kNoAlertChannel}});
+  if (channels->empty()) rows.push_back({{"note", kNoAlertChannel}});
   return single_page(std::move(rows));
 }
 

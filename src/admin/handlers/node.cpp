@@ -2,6 +2,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
+#include "admin/handlers/timeline_query.hpp"
 #include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
@@ -9,10 +10,12 @@
 #include "core/disk_guard.hpp"
 #include "diagnostics/inspect.hpp"
 #include "os/process_limits.hpp"
+#include "timeline/samples.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <deque>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -71,20 +74,44 @@ Json number_of(float value) {
   return std::round(static_cast<double>(value) * kHundred) / kHundred;
 }
 
+// Reads page by page, so that a long period does not hold up the timeline's writes.
+Result<std::deque<timeline::Sample>> read_samples(const AdminContext& admin,
+                                                  const timeline::Query& period) {
+  std::deque<timeline::Sample> samples;
+  for (timeline::Query query{period.since, period.until, {timeline::Kind::sample}};;) {
+    const auto page = admin.timeline_service.query(query);
+    if (!page) return tl::unexpected(page.error());
+    for (const timeline::Entry& entry : page->entries)
+      for (const timeline::Sample& sample : timeline::samples_of(entry))
+        if (sample.at >= period.since && sample.at <= period.until) samples.push_back(sample);
+    if (!page->has_more || page->entries.empty()) return samples;
+    // The next page may have more entries that begin in the same millisecond.
+    query.until = std::min(page->entries.front().at, query.until - 1ms);
+  }
+}
+
 Result<RowSource> list_samples(const AdminContext& admin, const Json& arguments) {
   constexpr std::uint32_t kMinutes = 60;
   constexpr std::uint32_t kRows = 30;
-  const Minutes age(arguments.value("minutes", kMinutes));
-  const auto samples = ask_notes(admin, [age, rows_max = arguments.value("rows", kRows)](
-                                            const ClientNotes& notes, Instant now) {
-    return notes.samples.since(now - age, rows_max);
-  });
+  auto period = period_of(arguments);
+  if (!period) return tl::unexpected(period.error());
+  const Minutes length(arguments.value("minutes", kMinutes));
+  if (!arguments.contains("since")) {
+    period->since = std::min(period->until, admin.clock.wall()) - length;
+  } else if (arguments.contains("minutes")) {
+    period->until = std::min(period->until, period->since + length);
+  }
+  auto samples = read_samples(admin, *period);
   if (!samples) return tl::unexpected(samples.error());
   std::vector<Json> rows;
-  for (const Samples::Sample& sample : *samples) {
+  for (const auto& [sample, gap] :
+       timeline::chart_of(std::move(*samples), arguments.value("rows", kRows))) {
     Json& row = rows.emplace_back(Json{{"at", sample.at.ms}});
     for (std::size_t i = 0; i < sample.values.size(); ++i)
-      row[std::string(Samples::kNames[i])] = number_of(sample.values[i]);
+      row[std::string(timeline::Sample::kNames[i])] = number_of(sample.values[i]);
+    row["dropped"] = sample.dropped();
+    row["covered_ms"] = sample.covered.count();
+    if (gap > 0ms) row["gap_ms"] = gap.count();
   }
   return single_page(std::move(rows));
 }
@@ -125,7 +152,7 @@ Result<Json> open_console(const AdminContext& admin, const Json& arguments) {
 void add_node_handlers(HandlerTable& table) {
   table.add("status", show_status);
   table.add("health", show_health);
-  table.add("history", list_samples);
+  table.add("history", list_samples, Times::wall);
   table.add("watch", watch_pair);
   table.add("findings", list_findings);
   table.add("findings store", store_findings);

@@ -150,6 +150,7 @@ std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& ca
   const CommandForwarding& forwarding = handlers_.forwarding;
   const std::string_view name = command->name;
   const bool forwards = forwarding.applies && is_for_primary(*command) && forwarding.applies();
+  call.is_forwarded = forwards;
   if (command->response != Command::Response::record) {
     const RowsHandler forward = [&](const Json& all) { return forwarding.rows(name, all, call); };
     const std::string error = start_rows(forwards ? forward : handlers_.rows.find(name)->second,

@@ -38,7 +38,7 @@ constexpr std::array<ConsoleError, 12> kConsoleErrors = {{{400, "bad_request"},
 
 Json json_of(const CommandArgument& argument) {
   constexpr std::array kKinds = {"word", "words", "option", "flag"};
-  constexpr std::array kTypes = {"text", "number", "boolean", "path"};
+  constexpr std::array kTypes = {"text", "number", "boolean", "path", "time"};
   Json json{{"name", argument.name},
             {"kind", kKinds.at(static_cast<std::size_t>(argument.kind))},
             {"type", kTypes.at(static_cast<std::size_t>(argument.type))},

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "broker/telemetry/problems.hpp"
-#include "broker/telemetry/samples.hpp"
 #include "timeline/recorder.hpp"
 
 namespace tandemq {
@@ -13,7 +12,6 @@ class Roster;
 struct ClientNotes {
   Roster* roster = nullptr;  // The node sets it for its primary.
   Problems problems;
-  Samples samples;
   timeline::Recorder recorder;
 };
 

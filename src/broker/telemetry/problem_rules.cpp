@@ -94,6 +94,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::audit_failed, "audit_failed", 1, 10s, 10s, "Its audit trail is incomplete: {detail}.",
      "Repair audit.destination, or the normal log if there is none. The node tries again with each "
      "line."},
+    {Kind::timeline_failed, "timeline_failed", 1, 10s, 10s,
+     "Its timeline may lack events. {detail}",
+     "Check the disk and the permissions of data.dir/timeline. Messages are not affected. The node "
+     "replaces a damaged file by itself, and copies the events of the other node."},
     {Kind::no_backup, "no_backup", 1, 10s, 10s, "Its nightly backup {detail}.",
      "Read 'journalctl -u tandemq-backup' on that node, fix the cause, and run 'systemctl start "
      "tandemq-backup'."},

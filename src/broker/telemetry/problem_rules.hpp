@@ -39,6 +39,7 @@ enum class ProblemKind : std::uint8_t {
   clients_missing,        // Always "clients": those that have not returned after an outage.
   archive_stalled,        // A node.
   audit_failed,           // A node.
+  timeline_failed,        // A node.
   no_backup,              // A node whose scheduled backup has failed or is overdue.
   two_primary_sites,      // A node that is primary at another site.
   slow_commit,            // A node.

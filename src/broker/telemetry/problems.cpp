@@ -21,7 +21,7 @@ std::string_view cut_detail(ProblemKind kind, std::string_view text) {
                        kind == ProblemKind::archive_stalled || kind == ProblemKind::no_backup ||
                        kind == ProblemKind::standby_not_ready || kind == ProblemKind::unreachable ||
                        kind == ProblemKind::vip_unchecked || kind == ProblemKind::alert_failed ||
-                       kind == ProblemKind::handshakes_fail;
+                       kind == ProblemKind::handshakes_fail || kind == ProblemKind::timeline_failed;
   return is_long ? text.substr(0, 4 * Problems::kTextMax) : Problems::cut(text);
 }
 

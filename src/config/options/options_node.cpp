@@ -183,6 +183,16 @@ constexpr ConfigOption kNodeOptions[] = {
      kAfterRestart,
      "The format of the audit trail. The journal gets structured fields in either case."},
 
+    {"timeline.keep_days", [](Config& c) -> ConfigField { return &c.timeline.keep_days; },
+     number(1, 366), kLive,
+     "How long this node keeps the timeline, which has the events, past problems, connections, "
+     "drops and charts of the pair."},
+    {"timeline.max_bytes", [](Config& c) -> ConfigField { return &c.timeline.max_bytes; },
+     size(kMega, 16 * kGiga), kLive,
+     "The maximum size of data.dir/timeline. A full timeline deletes the oldest of its most "
+     "frequent events, so a flood does not displace rare ones. Unless you set it, it is at most "
+     "1/32 of the disk."},
+
     {"store.sync", [](Config& c) -> ConfigField { return &c.store.sync; }, any(), kAfterRestart,
      "When the WAL is flushed to disk while the node has no standby in sync; with one, "
      "replication.mode decides. commit flushes before each acknowledgement, so no acknowledged "

@@ -55,9 +55,10 @@ TEST_CASE("an option means the same in every command") {
           if (!is_option(mine) || !is_option(theirs) || mine.name != theirs.name) continue;
           INFO(mine.name);
           CHECK(mine.kind == theirs.kind);
-          // A path is parsed as a text.
+          // A path or a time is parsed as a text.
           const auto is_text = [](const CommandArgument& a) {
-            return a.type == CommandArgument::Type::text || a.type == CommandArgument::Type::path;
+            return a.type == CommandArgument::Type::text || a.type == CommandArgument::Type::path ||
+                   a.type == CommandArgument::Type::time;
           };
           CHECK((mine.type == theirs.type || (is_text(mine) && is_text(theirs))));
         }

@@ -241,7 +241,7 @@ def test_the_history_goes_on_after_a_failover(consoles):
     browser.log_in(code_of(pair.primary))
     pair.until(lambda: pair.standby.ask("history"), "a sample at the standby")
     sample = browser.call("history", minutes=1440, rows=8640)[1][0]
-    assert sample["memory_bytes"] > 1_000_000 and len(sample) == 13
+    assert sample["memory_bytes"] > 1_000_000 and len(sample) == 15
     pair.switch_over(pair.primary)
     assert browser.call("history", minutes=1440, rows=8640)[1][0] == sample
 
