@@ -179,7 +179,8 @@ int serve(const Arguments& arguments) {
   failover::RoleCounts counts;
   AlertService alerts([log](const std::string& text) { log->warn("{}", text); },
                       [log](const std::string& text) { log->info("{}", text); });
-  timeline::Service timeline(config.data_dir + "/timeline", config.node_id);
+  timeline::Service timeline(config.data_dir + "/timeline", config.node_id,
+                             {Days(config.timeline.keep_days), config.timeline.max_bytes});
   AdminSocket admin_socket(config.admin_socket);
   const auto relay = uses_relay(config) ? std::make_unique<Relay>(config, log) : nullptr;
   bool again = true;  // A new Node is built after a loss of the role or a change of data.

@@ -106,7 +106,6 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay
   server_.emplace(MqttServer::Parts{io_, clock_, config_, certificates_, runner_,
                                     pair_ ? &pair_->clients() : nullptr, log_});
   make_admin(admin_socket);
-  poll_timeline();
   if (pair_)
     timeline_.set_listener(
         [this] { asio::post(io_, [this] { pair_->links().share_timeline(); }); });

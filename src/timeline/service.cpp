@@ -281,8 +281,10 @@ class Service::Worker {
   std::string unmerged_;  // The peer's last batch, until it is stored.
 };
 
-Service::Service(std::string directory, std::string node) : shared_(std::make_shared<Shared>()) {
+Service::Service(std::string directory, std::string node, Limits limits)
+    : shared_(std::make_shared<Shared>()) {
   shared_->node = std::move(node);
+  shared_->limits = limits;
   thread_ = std::thread([shared = shared_, path = std::move(directory)] {
     name_thread("timeline");
     Worker(*shared, path).run();

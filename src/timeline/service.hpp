@@ -26,10 +26,10 @@ struct Sample;
 class Service {
  public:
   // Creates nothing in `directory` before the first entry, query or link.
-  Service(std::string directory, std::string node);
+  Service(std::string directory, std::string node, Limits limits = {});
   ~Service();  // Stores the remaining entries, but waits for three seconds at most.
 
-  void set_limits(Limits limits);  // Call it before the first entry, query or link.
+  void set_limits(Limits limits);  // They apply from the next write.
 
   // These queue entries whose times are wall time, and fill in Entry::node. The events of clients
   // are stored and shared within a second, and the other kinds at once.

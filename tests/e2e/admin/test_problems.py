@@ -371,6 +371,9 @@ def test_problems_and_visits_survive_a_failover(pair, symptoms):
     standby = both.standby
     both.until(lambda: "Violates the MQTT" in str(standby.ask_rows("problems", subject="shouts")),
                "the standby to know the problem")
+    both.until(lambda: any(row.get("kind") == "connected"
+                           for row in standby.ask_rows("events", client="shouts") or ()),
+               "the standby to know the connection")
     both.switch_over(both.primary)
     assert "Violates the MQTT" in standby.ctl("problems", "shouts").stdout
     assert "session opened" in standby.ctl("explain", "shouts").stdout
