@@ -1,5 +1,5 @@
 // The process of a sink: its log, its line in `systemctl status`, and its start and end. Main
-// thread.
+// thread, but any thread may log.
 #pragma once
 
 #include "base/result.hpp"

@@ -78,6 +78,7 @@ TopicChild:
 TopicValue:
   ...TopicChild
   payload: payload The first 256 bytes of the last payload, if the broker still has them.
+  sparkplug?: {any} The decoded Sparkplug B payload; see docs/guides/sparkplug.md.
 TopicListing:
   ...Note
   start: text The branch, as it was requested.
@@ -98,6 +99,7 @@ topics values: TopicValue | TopicListing | TopicCoverage
 topics follow: object | FollowedTopic
   at, topic, qos?, retain?, publisher?, expires_at?, payload_bytes
   payload: payload The first 256 KB of the payload; 256 bytes for a subtopic.
+  sparkplug?: {any} The decoded Sparkplug B payload; see docs/guides/sparkplug.md.
   properties?: {any} The MQTT 5 properties; see docs/reference/export-format.md.
   properties_base64?: text The encoded properties, if 'properties' cannot express them.
   earlier?: boolean True for the last message before this stream, which may be cut at 256 bytes.

@@ -7,6 +7,8 @@
 #include "base/utf8.hpp"
 #include "diagnostics/topic_branches.hpp"
 #include "migrate/line_fields.hpp"
+#include "topic/sparkplug_decoder.hpp"
+#include "topic/sparkplug_topic.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -54,6 +56,34 @@ void put_payload_start(Json& row, std::string_view start, std::size_t payload_by
     return;
   }
   put_payload(row, "payload", start);
+}
+
+// Adds "sparkplug" to each row that has a Sparkplug payload. Returns false, for a RowSource to
+// return, if it has ended the rows with an error.
+bool add_sparkplug_values(Runner& runner, std::vector<Json>& rows) {
+  for (Json& row : rows) {
+    const std::string topic = text_of(row, "topic");
+    if (!topic.starts_with(kSparkplugPrefix) && !topic.starts_with(kCertificatePrefix)) continue;
+    const auto find_birth = [&](const std::string& birth_topic) -> Result<std::string> {
+      const auto birth = ask(runner, [birth_topic](Primary& primary, Instant) {
+        const BrokerContext& context = std::as_const(primary.broker()).context();
+        return last_value_of(context, std::string(kCertificatePrefix) + birth_topic).retained;
+      });
+      if (!birth) return tl::unexpected(birth.error());
+      // A later birth may have given the aliases to other metrics.
+      const auto at_ms = row.value(row.contains("at") ? "at" : "value_at", std::int64_t{0});
+      if (*birth == nullptr || (*birth)->published_at.ms > at_ms) return std::string();
+      return std::string((*birth)->payload);
+    };
+    const std::string payload = get_payload(row, "payload").value_or("");
+    const bool is_cut = payload.size() < row.value("payload_bytes", std::size_t{0});
+    // Each row has its own decoder, because the rows are not in the order of their messages.
+    SparkplugDecoder decoder(TopicTap::kPayloadBytesMax);
+    Result<Json> values = decoder.decode(topic, payload, is_cut, find_birth);
+    if (!values) return end_with_error(rows, values.error());
+    if (!values->is_null()) row["sparkplug"] = std::move(*values);
+  }
+  return true;
 }
 
 Json branch_json(const TopicBranch& one) {
@@ -172,7 +202,7 @@ Result<RowSource> stream_topic_tree(Runner& runner, const Json& arguments, bool 
     for (const TopicBranch& one : changes->rows) rows.push_back(branch_json(one));
     for (const BranchListing& one : changes->listings) rows.push_back(listing_json(one));
     if (changes->is_complete) pace.pause(changes->is_counting ? kRowsWait : kTreeInterval);
-    return true;
+    return add_sparkplug_values(watched.runner, rows);
   });
 }
 
@@ -252,7 +282,7 @@ Result<RowSource> follow_topic(const AdminContext& admin, const Json& arguments)
     if (report->taken.has_skipped && !std::exchange(has_skipped, true))
       rows.push_back(Json{{"note", "Messages arrive too fast to show all. This is a sample."},
                           {"sampled", true}});
-    return true;
+    return add_sparkplug_values(admin.runner, rows);
   });
 }
 

@@ -1,6 +1,7 @@
 #include "broker/sparkplug/sparkplug_payload.hpp"
 
 #include "base/json.hpp"
+#include "topic/sparkplug_fields.hpp"
 
 #include <protozero/pbf_reader.hpp>
 #include <protozero/pbf_writer.hpp>
@@ -8,26 +9,14 @@
 namespace tandemq {
 namespace {
 
-// Field numbers in sparkplug_b.proto.
-constexpr protozero::pbf_tag_type kPayloadTimestamp = 1;
-constexpr protozero::pbf_tag_type kPayloadMetrics = 2;
-constexpr protozero::pbf_tag_type kPayloadSeq = 3;
-constexpr protozero::pbf_tag_type kMetricName = 1;
-constexpr protozero::pbf_tag_type kMetricTimestamp = 3;
-constexpr protozero::pbf_tag_type kMetricType = 4;
-constexpr protozero::pbf_tag_type kMetricInt = 10;
-constexpr protozero::pbf_tag_type kMetricLong = 11;
-constexpr protozero::pbf_tag_type kMetricBoolean = 14;
-constexpr std::uint32_t kBooleanType = 11;
-
 using WireType = protozero::pbf_wire_type;
 
 std::optional<std::uint64_t> bd_seq_in(protozero::pbf_reader metric) {
   bool is_bd_seq = false;
   std::uint64_t value = 0;
   while (metric.next()) {
-    const bool is_number = metric.tag() == kMetricInt || metric.tag() == kMetricLong;
-    if (metric.tag() == kMetricName && metric.has_wire_type(WireType::length_delimited)) {
+    const bool is_number = metric.tag() == spb::metric_int || metric.tag() == spb::metric_long;
+    if (metric.tag() == spb::metric_name && metric.has_wire_type(WireType::length_delimited)) {
       is_bd_seq = metric.get_view() == protozero::data_view("bdSeq");
     } else if (is_number && metric.has_wire_type(WireType::varint)) {
       value = metric.get_uint64();
@@ -42,7 +31,7 @@ std::optional<std::uint64_t> bd_seq_in(protozero::pbf_reader metric) {
 
 std::optional<std::uint8_t> read_seq(std::string_view payload) try {
   protozero::pbf_reader fields(payload.data(), payload.size());
-  if (!fields.next(kPayloadSeq, WireType::varint)) return std::nullopt;
+  if (!fields.next(spb::payload_seq, WireType::varint)) return std::nullopt;
   return static_cast<std::uint8_t>(fields.get_uint64());
 } catch (const protozero::exception&) {
   return std::nullopt;
@@ -50,7 +39,7 @@ std::optional<std::uint8_t> read_seq(std::string_view payload) try {
 
 std::optional<std::uint64_t> read_bd_seq(std::string_view payload) try {
   protozero::pbf_reader fields(payload.data(), payload.size());
-  while (fields.next(kPayloadMetrics, WireType::length_delimited))
+  while (fields.next(spb::payload_metrics, WireType::length_delimited))
     if (const auto value = bd_seq_in(fields.get_message())) return value;
   return std::nullopt;
 } catch (const protozero::exception&) {
@@ -70,12 +59,12 @@ std::optional<bool> read_host_state(std::string_view payload) {
 std::string rebirth_request(Instant now) {
   std::string payload;
   protozero::pbf_writer fields(payload);
-  fields.add_uint64(kPayloadTimestamp, static_cast<std::uint64_t>(now.ms));
-  protozero::pbf_writer metric(fields, kPayloadMetrics);
-  metric.add_string(kMetricName, kRebirthMetric.data(), kRebirthMetric.size());
-  metric.add_uint64(kMetricTimestamp, static_cast<std::uint64_t>(now.ms));
-  metric.add_uint32(kMetricType, kBooleanType);
-  metric.add_bool(kMetricBoolean, true);
+  fields.add_uint64(spb::payload_timestamp, static_cast<std::uint64_t>(now.ms));
+  protozero::pbf_writer metric(fields, spb::payload_metrics);
+  metric.add_string(spb::metric_name, kRebirthMetric.data(), kRebirthMetric.size());
+  metric.add_uint64(spb::metric_timestamp, static_cast<std::uint64_t>(now.ms));
+  metric.add_uint32(spb::metric_type, spb::type_boolean);
+  metric.add_bool(spb::metric_boolean, true);
   metric.commit();
   return payload;
 }

@@ -1,18 +1,29 @@
 #include "sink/postgresql/database.hpp"
 
+#include "base/base64.hpp"
+#include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/time.hpp"
 #include "config/text_files.hpp"
+#include "sink/sink_process.hpp"
+#include "topic/sparkplug_topic.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace tandemq {
+namespace {
+
+constexpr std::size_t kDecodedBytesMax = 16U << 20U;  // For one Sparkplug message.
+constexpr std::size_t kBirthsBytesMax = 128U << 20U;
+
+}  // namespace
 
 Database::Database(const PostgresqlSettings& settings)
     : settings_(settings),
       insert_(insert_statement(settings.table)),
-      refused_table_(refused_table(settings.table)) {}
+      refused_table_(refused_table(settings.table)),
+      sparkplug_(kDecodedBytesMax) {}
 
 // The password is read each time, so that a new one needs no restart.
 Result<void> Database::connect() {
@@ -68,11 +79,40 @@ StoredRows Database::write(std::span<SinkRow> rows, CommitWatch& watch) {
   const SinkTables tables{[&](std::span<const SinkRow> part) { return insert(part, watch); },
                           [this](std::int64_t time_ms) { return probe(time_ms); },
                           [this](const RefusedRows& refused) { return keep(refused); }};
-  StoredRows all = store_rows(rows, tables, failures_);
+  const Result<void> decoded = decode_sparkplug(rows);
+  StoredRows all =
+      decoded ? store_rows(rows, tables, failures_) : StoredRows{decoded.error().text, 0, {}};
   ready_ = all.failure.empty();
   if (!ready_) ++failures_;
+  // A batch that is repeated must begin with the births that came before it.
+  if (!ready_ || sparkplug_.memory() > kBirthsBytesMax) forget_births();
   if (!all.refused.empty() || std::chrono::steady_clock::now() >= count_due_) count_refused();
   return all;
+}
+
+Result<void> Database::decode_sparkplug(std::span<SinkRow> rows) {
+  for (SinkRow& row : rows) {
+    if (row.value || !row.json.empty()) continue;
+    const Result<Json> decoded =
+        sparkplug_.decode(row.topic, row.payload, false,
+                          [&](const std::string& topic) { return find_birth(topic, row.time_ms); });
+    if (!decoded) return failure(decoded.error().text);
+    if (!decoded->is_null()) set_sparkplug_values(row, *decoded);
+  }
+  return {};
+}
+
+// A table that cannot be searched must not stop the sink, which may have used it for years. The
+// metrics then visibly lack their names.
+Result<std::string> Database::find_birth(const std::string& topic, std::int64_t time_ms) {
+  const SqlResponse found =
+      execute(last_payload_statement(settings_.table),
+              {topic, std::string(kCertificatePrefix) + topic, std::to_string(time_ms)});
+  if (!connection_.is_open()) return failure(found.outcome.with_advice());
+  if (!found.ok())
+    sink_warn(fmt::format("The birth '{}' cannot be looked up, so its metrics lack their names: {}",
+                          excerpt(topic), found.outcome.reason));
+  return decode_base64(found.text).value_or("");
 }
 
 // Keeps the previous count after an error.

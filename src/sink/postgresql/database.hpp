@@ -8,6 +8,7 @@
 #include "sink/postgresql/sink_columns.hpp"
 #include "sink/postgresql/sink_store.hpp"
 #include "sink/postgresql/sql_connection.hpp"
+#include "topic/sparkplug_decoder.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -28,6 +29,8 @@ class Database {
   // Returns the number of rows in the table of refused rows, up to kCountMax. write() updates it
   // every few seconds.
   [[nodiscard]] std::uint64_t refused_count() const { return refused_count_; }
+  // Makes the next writes look up Sparkplug births in the table again.
+  void forget_births() { sparkplug_.forget_births(); }
 
  private:
   Result<void> connect();
@@ -36,6 +39,10 @@ class Database {
   Result<void> check(CommitWatch& watch);
   Result<bool> exists(const std::string& table);
   Result<void> create_if_missing(const std::string& table, const std::string& statement);
+  // Fills in the JSON and the value of the rows that have Sparkplug payloads.
+  Result<void> decode_sparkplug(std::span<SinkRow> rows);
+  // Returns the payload of the birth that was in effect at this Unix time, or "" if there is none.
+  Result<std::string> find_birth(const std::string& topic, std::int64_t time_ms);
   Insertion insert(std::span<const SinkRow> rows, CommitWatch& watch);
   Insertion probe(std::int64_t time_ms);
   Insertion keep(const RefusedRows& refused);
@@ -47,6 +54,7 @@ class Database {
   const std::string insert_;
   const std::string refused_table_;
   SqlConnection connection_;
+  SparkplugDecoder sparkplug_;
   bool ready_ = false;        // Whether the last INSERT succeeded.
   std::size_t failures_ = 0;  // The number of failed batches.
   std::uint64_t refused_count_ = 0;

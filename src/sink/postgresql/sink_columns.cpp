@@ -164,6 +164,15 @@ std::string probe_statement(std::string_view table, std::int64_t time_ms) {
       kColumnNames, name, name, kColumnNames, time_ms, INT64_MAX);
 }
 
+std::string last_payload_statement(std::string_view table) {
+  constexpr std::string_view kStatement = R"(SELECT replace(encode(payload, 'base64'), chr(10), '')
+FROM unnest(ARRAY[$1::text, $2::text]) AS tandemq_wanted (name), LATERAL (
+  SELECT time, payload FROM {} WHERE topic = tandemq_wanted.name
+  AND time <= to_timestamp($3::text::int8 / 1000.0) ORDER BY time DESC, id DESC LIMIT 1) AS newest
+ORDER BY time DESC LIMIT 1)";
+  return fmt::format(kStatement, quoted_table(table));
+}
+
 std::string refused_table(std::string_view table) {
   return std::string(table) + "_refused";
 }

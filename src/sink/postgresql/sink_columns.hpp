@@ -39,6 +39,9 @@ std::string create_statement(std::string_view table);
 // must roll back, and inserts a copy of the newest row with the present time, or Unix time
 // `time_ms` if that is later. Its result has one row unless the table is empty.
 std::string probe_statement(std::string_view table, std::int64_t time_ms);
+// Returns the query for the last payload, in base64, to the topic $1 or $2 until the Unix time $3,
+// which is in milliseconds. All parameters are texts.
+std::string last_payload_statement(std::string_view table);
 
 // Returns the name of the table that keeps the rows which `table` refuses.
 std::string refused_table(std::string_view table);

@@ -21,6 +21,12 @@ std::optional<double> parse_reading(std::string_view text) {
   return value;
 }
 
+std::optional<double> reading_of(const Json& scalar) {
+  if (scalar.is_number()) return scalar.get<double>();
+  if (scalar.is_boolean()) return scalar.get<bool>() ? 1.0 : 0.0;
+  return std::nullopt;
+}
+
 }  // namespace
 
 SinkRow make_row(SinkMessage&& message) {
@@ -29,10 +35,15 @@ SinkRow make_row(SinkMessage&& message) {
   row.value = parse_reading(trim(payload_text(row.payload)));
   if (row.value || row.json.empty() || row.json.find_first_of("{[\"") != std::string::npos)
     return row;
-  const auto scalar = parse_json(row.json);
-  if (scalar && scalar->is_number()) row.value = scalar->get<double>();
-  if (scalar && scalar->is_boolean()) row.value = scalar->get<bool>() ? 1 : 0;
+  if (const auto scalar = parse_json(row.json)) row.value = reading_of(*scalar);
   return row;
+}
+
+void set_sparkplug_values(SinkRow& row, const Json& decoded) {
+  row.json = storable_json(json_text(decoded));
+  const Json& metrics = decoded.at("metrics");
+  if (metrics.size() == 1 && metrics.front().contains("value") && !decoded.contains("incomplete"))
+    row.value = reading_of(metrics.front().at("value"));
 }
 
 }  // namespace tandemq

@@ -1,7 +1,8 @@
-// SinkRow is a message in the form in which it is written to the table. Plain values and a pure
-// function; any thread.
+// SinkRow is a message in the form in which it is written to the table. Plain values and pure
+// functions; any thread.
 #pragma once
 
+#include "base/json.hpp"
 #include "sink/sink_message.hpp"
 
 #include <optional>
@@ -16,5 +17,7 @@ struct SinkRow : SinkMessage {
 
 // Converts a message to a row, by parsing its payload.
 SinkRow make_row(SinkMessage&& message);
+// Stores a result of SparkplugDecoder as the row's JSON, and a lone metric as its value.
+void set_sparkplug_values(SinkRow& row, const Json& decoded);
 
 }  // namespace tandemq

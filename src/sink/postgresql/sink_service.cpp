@@ -71,6 +71,7 @@ void SinkService::join_session() {
   if (session_) return;
   const CommitWatch watch(link_.welcome().position.value_or(""));
   session_ = BrokerSession{watch, watch.position()};
+  worker_.post([this] { database_.forget_births(); });
 }
 
 // Starts a batch unless one is running or it is too soon. After a pause, a row is written at once.

@@ -164,6 +164,7 @@ SqlResponse SqlConnection::run(const std::string& sql, std::span<const std::stri
   for (int i = 0; response.outcome.rows > 0 && i < PQnfields(result.get()); ++i)
     response.values.push_back(
         parse_number<std::int64_t>(PQgetvalue(result.get(), 0, i)).value_or(0));
+  if (!response.values.empty()) response.text = PQgetvalue(result.get(), 0, 0);
   return response;
 }
 

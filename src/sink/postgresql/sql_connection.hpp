@@ -21,6 +21,7 @@ struct SqlResponse {
   Insertion outcome;                   // Its `rows` is the number of rows in the result.
   std::string state{};                 // The SQLSTATE of an error.
   std::vector<std::int64_t> values{};  // The first row, with 0 for any value that is no integer.
+  std::string text{};                  // The first value of that row as text.
 
   [[nodiscard]] bool ok() const { return outcome.kind == Insertion::Kind::done; }
 };

@@ -41,3 +41,17 @@ TEST_CASE("a decimal number has a value in every notation, even if it is not JSO
                            "+1e999", "21.5 C", "1 2", "10.0.0.1", "2026-01-02"})
     CHECK_FALSE(row_of(text).value);
 }
+
+TEST_CASE("a Sparkplug message has a value if its only metric is a number or a truth value") {
+  const auto value_with = [](const std::string& metrics) {
+    SinkRow row;
+    set_sparkplug_values(row, parse_json("{\"metrics\":[" + metrics + "]}").value());
+    CHECK(row.json.starts_with("{\"metrics\":["));
+    return row.value;
+  };
+  CHECK(value_with(R"({"value":-12})") == -12);
+  CHECK(value_with(R"({"value":true})") == 1);
+  for (const char* metrics : {"", R"({"value":null})", R"({"value":"7"})", R"({"raw":255})",
+                              R"({"value":1},{"value":2})"})
+    CHECK_FALSE(value_with(metrics));
+}
