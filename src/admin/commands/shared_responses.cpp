@@ -56,6 +56,14 @@ Error:
     code: text A stable name for the cause, such as bad_request, forbidden or failed.
     text: text A message for people.
 
+MergedCommand:
+  command: text The name of a live command that only reads, such as 'topics follow'.
+  arguments?: {any} Its arguments.
+MergedRows:
+  stream: integer The index of the command in the request.
+  rows: [any] The command's next rows. An empty list says that the command has begun.
+  ended?: boolean True in the command's last item.
+
 Login:
   user?: text The name of an account.
   password?: text The password of that account.

@@ -2,6 +2,7 @@
 
 #include "admin/commands/audit_rules.hpp"
 #include "admin/commands/harm.hpp"
+#include "admin/http/merged_rows.hpp"
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
 
@@ -18,12 +19,45 @@ constexpr std::string_view kCommandPath = "/v1/";
 constexpr const char* kJsonType = "application/json";
 constexpr const char* kLinesType = "application/x-ndjson";
 constexpr Seconds kSessionCheckInterval = 3s;
+constexpr std::size_t kMergedStreamsMax = 4;
 
 // "/v1/clients/list" is the command "clients list".
 const Command* command_at(const std::string& path) {
   std::string name = path.substr(std::min(kCommandPath.size(), path.size()));
   std::replace(name.begin(), name.end(), '/', ' ');
   return find_command(name);
+}
+
+// Returns the command of an entry of POST /v1/streams, or null unless it is live and only reads.
+const Command* merged_command(const Json& entry) {
+  if (!entry.contains("command") || !entry.at("command").is_string()) return nullptr;
+  const Command* const command = find_command(text_of(entry, "command"));
+  if (command == nullptr || !is_for_broker(*command) || command->asks_password) return nullptr;
+  const bool reads = command->effect == Command::Effect::reads ||
+                     command->effect == Command::Effect::reads_sensitive;
+  return reads && command->response == Command::Response::live ? command : nullptr;
+}
+
+struct RefusedBody {
+  int status;
+  std::string message;
+};
+
+tl::expected<Json, RefusedBody> read_json_body(HttpConnection& connection,
+                                               const CallerRights& rights) {
+  const auto refused = [](int status, std::string message) {
+    return tl::unexpected(RefusedBody{status, std::move(message)});
+  };
+  const IncomingRequest& request = connection.request();
+  if (request.content_length > rights.body_max)
+    return refused(413, fmt::format("The body is longer than {} bytes.", rights.body_max));
+  if (!connection.read_body()) return refused(400, "The body is shorter than its Content-Length.");
+  // The session may have ended while a long body arrived.
+  if (request.content_length > kSmallBodyMax && rights.is_still_valid && !rights.is_still_valid())
+    return refused(401, "This session has ended.");
+  Result<Json> body = request.body.empty() ? Json::object() : parse_json(request.body);
+  if (!body) return refused(400, body.error().text);
+  return std::move(*body);
 }
 
 // Removes the caller's own password from the arguments. Returns it, or "" if it is not a text.
@@ -77,6 +111,50 @@ void CommandDispatcher::respond(HttpConnection& connection, httplib::Response& r
   report(std::move(call));
 }
 
+void CommandDispatcher::respond_merged(HttpConnection& connection, httplib::Response& response,
+                                       const AdminCall& caller, const CallerRights& rights) {
+  const auto body = read_json_body(connection, rights);
+  if (!body) return settings_.refuse(response, body.error().status, body.error().message);
+  if (!body->is_array() || body->empty() || body->size() > kMergedStreamsMax ||
+      !std::all_of(body->begin(), body->end(), merged_command))
+    return settings_.refuse(
+        response, 400,
+        fmt::format("Send a list of 1 to {} live commands that only read.", kMergedStreamsMax));
+  const RowsHandler handler = [&](const Json& entries) -> Result<RowSource> {
+    std::vector<OpenRows> streams;
+    for (const Json& entry : entries)
+      streams.emplace_back([this, entry, caller] {
+        AdminCall call = caller;
+        auto source =
+            open_live(*merged_command(entry), entry.value("arguments", Json::object()), call);
+        report(std::move(call));
+        return source;
+      });
+    return merge_rows(std::move(streams));
+  };
+  start_rows(handler, *body, rights.is_still_valid, response);
+}
+
+Result<RowSource> CommandDispatcher::open_live(const Command& command, Json arguments,
+                                               AdminCall& call) const {
+  call.command = command.name;
+  if (const Result<void> checked = check_arguments(command, arguments); !checked) {
+    call.error = kInvalidForAudit;
+    return tl::unexpected(checked.error());
+  }
+  Result<void> allowed = check_role(command, call);
+  if (allowed) allowed = restrict_arguments(command, call, arguments);
+  if (!allowed) {
+    call.error = allowed.error().text;
+    return tl::unexpected(allowed.error());
+  }
+  call.arguments = arguments_for_audit(command, arguments);
+  call.is_forwarded = forwards(command);
+  Result<RowSource> source = open_rows(command, arguments, call);
+  if (!source) call.error = error_for_audit(command, arguments, source.error().text);
+  return source;
+}
+
 // With the Content-Length, a client can tell that a download has broken off.
 bool CommandDispatcher::start_download(std::string_view ticket, const std::string& address,
                                        httplib::Response& response) const {
@@ -127,15 +205,8 @@ std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& ca
   call.command = command->name;
   if (const Result<void> allowed = check_role(*command, call); !allowed)
     return refuse(response, 403, allowed.error().text);
-  if (request.content_length > rights.body_max)
-    return refuse(response, 413, fmt::format("The body is longer than {} bytes.", rights.body_max));
-  if (!connection.read_body())
-    return refuse(response, 400, "The body is shorter than its Content-Length.");
-  // The session may have ended while a long body arrived.
-  if (request.content_length > kSmallBodyMax && rights.is_still_valid && !rights.is_still_valid())
-    return refuse(response, 401, "This session has ended.");
-  Result<Json> arguments = request.body.empty() ? Json::object() : parse_json(request.body);
-  if (!arguments) return refuse(response, 400, arguments.error().text);
+  auto arguments = read_json_body(connection, rights);
+  if (!arguments) return refuse(response, arguments.error().status, arguments.error().message);
   const std::string password = command->asks_password ? take_password(*arguments) : "";
   if (const Result<void> checked = check_arguments(*command, *arguments); !checked) {
     settings_.refuse(response, 400, checked.error().text);
@@ -147,21 +218,29 @@ std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& ca
   if (command->asks_password && rights.confirm)
     if (const Result<void> confirmed = rights.confirm(password); !confirmed)
       return refuse(response, 403, confirmed.error().text);
-  const CommandForwarding& forwarding = handlers_.forwarding;
   const std::string_view name = command->name;
-  const bool forwards = forwarding.applies && is_for_primary(*command) && forwarding.applies();
-  call.is_forwarded = forwards;
+  call.is_forwarded = forwards(*command);
   if (command->response != Command::Response::record) {
-    const RowsHandler forward = [&](const Json& all) { return forwarding.rows(name, all, call); };
-    const std::string error = start_rows(forwards ? forward : handlers_.rows.find(name)->second,
-                                         *arguments, rights.is_still_valid, response);
+    const RowsHandler handler = [&](const Json& all) { return open_rows(*command, all, call); };
+    const std::string error = start_rows(handler, *arguments, rights.is_still_valid, response);
     return error.empty() ? error : error_for_audit(*command, *arguments, error);
   }
-  const Result<Json> record = forwards ? forwarding.record(name, *arguments, call)
-                                       : handlers_.records.find(name)->second(*arguments);
+  const Result<Json> record = call.is_forwarded
+                                  ? handlers_.forwarding.record(name, *arguments, call)
+                                  : handlers_.records.find(name)->second(*arguments);
   if (!record) return error_for_audit(*command, *arguments, fail_command(response, record.error()));
   respond_json(response, 200, *record);
   return {};
+}
+
+bool CommandDispatcher::forwards(const Command& command) const {
+  return handlers_.forwarding.applies && is_for_primary(command) && handlers_.forwarding.applies();
+}
+
+Result<RowSource> CommandDispatcher::open_rows(const Command& command, const Json& arguments,
+                                               const AdminCall& call) const {
+  if (call.is_forwarded) return handlers_.forwarding.rows(command.name, arguments, call);
+  return handlers_.rows.find(command.name)->second(arguments);
 }
 
 std::string CommandDispatcher::start_rows(const RowsHandler& handler, const Json& arguments,

@@ -47,6 +47,10 @@ class CommandDispatcher {
   // `call` identifies the caller.
   void respond(HttpConnection& connection, httplib::Response& response, AdminCall call,
                const CallerRights& rights);
+  // Serves POST /v1/streams, which runs several live commands in one response (merged_rows.hpp).
+  // Each command is checked and reported as if it had a request of its own.
+  void respond_merged(HttpConnection& connection, httplib::Response& response,
+                      const AdminCall& caller, const CallerRights& rights);
   // Makes `response` stream the file of this ticket to the caller at `address`, reports that, and
   // returns true. Returns false if there is no such file. The connection must be trusted before the
   // response is written.
@@ -60,6 +64,12 @@ class CommandDispatcher {
   // and `response`. Returns the reason for the audit trail, or "" on success.
   std::string execute(HttpConnection& connection, AdminCall& call, httplib::Response& response,
                       const CallerRights& rights);
+  // Checks and starts one command of respond_merged(), and fills in `call`.
+  Result<RowSource> open_live(const Command& command, Json arguments, AdminCall& call) const;
+  [[nodiscard]] bool forwards(const Command& command) const;
+  // Runs or forwards a command that responds with rows.
+  Result<RowSource> open_rows(const Command& command, const Json& arguments,
+                              const AdminCall& call) const;
   // Calls `handler`, and makes `response` stream its rows. Returns "" on success, or the error
   // message if the handler fails or too many streams are open.
   std::string start_rows(const RowsHandler& handler, const Json& arguments,

@@ -107,6 +107,8 @@ void ConsoleRequest::serve() {
 void ConsoleRequest::route(httplib::Response& response) {
   response.set_header("X-Content-Type-Options", "nosniff");
   response.set_header("Referrer-Policy", "no-referrer");
+  response.set_header("X-Accel-Buffering",
+                      "no");  // Otherwise nginx holds back the rows of streams.
   const bool reads = request_.is_read_only();
   const bool is_api = request_.path.starts_with(kApi);
   if (!connection_.is_secure() && (!parts_.is_local || parts_.has_tls)) {
@@ -139,7 +141,9 @@ void ConsoleRequest::route(httplib::Response& response) {
     return response.set_content(openapi_text(), "application/json");
   }
   if (request_.is_cross_origin())
-    return refuse_console(response, 403, "A page of another site must not use the web console.");
+    return refuse_console(response, 403,
+                          "A page of another site must not use the web console. Behind a proxy, "
+                          "open the console with https://.");
   if (request_.path == "/v1/login") return log_in(response);
   if (authenticate(response)) serve_session(response);
 }
@@ -194,6 +198,8 @@ void ConsoleRequest::run_command(httplib::Response& response) {
     const auto found = parts_.callbacks.find(session_.token, connection_.address());
     return found || found.error().cause == ConsoleRefusal::Cause::no_response;
   };
+  if (request_.path == "/v1/streams")
+    return parts_.calls.respond_merged(connection_, response, own_call(""), rights);
   parts_.calls.respond(connection_, response, own_call(""), rights);
 }
 

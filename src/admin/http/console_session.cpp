@@ -32,9 +32,12 @@ std::string cookie_name(const HttpConnection& connection, const std::string& ste
 
 std::string cookie_line(const HttpConnection& connection, const std::string& stem,
                         const std::string& value, Seconds lifetime) {
+  // The origin reveals that a proxy has ended TLS.
+  const bool has_tls =
+      connection.is_secure() || connection.request().origin.starts_with("https://");
   return fmt::format("{}={}; Max-Age={}; Path=/; HttpOnly; SameSite=Strict{}",
                      cookie_name(connection, stem), value, lifetime.count(),
-                     connection.is_secure() ? "; Secure" : "");
+                     has_tls ? "; Secure" : "");
 }
 
 }  // namespace

@@ -23,6 +23,7 @@ void parse_request_field(std::string_view name, std::string_view value, Incoming
   if (is("From")) request.from = value;
   if (is("Cookie")) append_item(request.cookies, value, "; ");
   if (is("Origin")) request.origin = value;
+  if (is("X-Tandemq-Origin")) request.page_origin = value;
   if (is("Sec-Fetch-Site")) request.fetch_site = value;
   if (is("X-Tandemq")) request.has_console_header = value == "1";
   if (is("If-None-Match")) request.if_none_match = value;
@@ -37,6 +38,21 @@ void parse_request_field(std::string_view name, std::string_view value, Incoming
     set_error(request, 415, "Send the body uncompressed, without a Content-Encoding.");
 }
 
+bool is_foreign_host(const std::string& host) {
+  const std::string stem = host.substr(0, host.find_last_not_of("0123456789") + 1);
+  const bool has_port = stem.ends_with(':') && stem.size() < host.size();
+  std::string name = has_port ? stem.substr(0, stem.size() - 1) : host;
+  if (name.starts_with('[') && name.ends_with(']')) name = name.substr(1, name.size() - 2);
+  return !name.empty() && name != "localhost" && !parse_ip_address(name);
+}
+
+// Returns whether a page of this origin cannot have reached the server through DNS rebinding.
+bool resists_rebinding(const std::string& origin) {
+  constexpr std::string_view kPlainScheme = "http://";
+  return origin.starts_with("https://") ||
+         (origin.starts_with(kPlainScheme) && !is_foreign_host(origin.substr(kPlainScheme.size())));
+}
+
 }  // namespace
 
 std::string IncomingRequest::cookie(std::string_view name) const {
@@ -46,18 +62,17 @@ std::string IncomingRequest::cookie(std::string_view name) const {
 }
 
 // Sec-Fetch-Site decides if it is there, because a reverse proxy may have changed the host.
+// Browsers omit it without TLS. The console's own header then proves the origin, because a page of
+// another origin could add that only after a CORS preflight, which this server never grants.
 bool IncomingRequest::is_cross_origin() const {
   if (!fetch_site.empty()) return fetch_site != "same-origin" && fetch_site != "none";
+  if (origin == page_origin && resists_rebinding(origin)) return false;
   return !origin.empty() && !equals_ignoring_case(origin, "https://" + host) &&
          !equals_ignoring_case(origin, "http://" + host);
 }
 
 bool IncomingRequest::has_foreign_host() const {
-  const std::string stem = host.substr(0, host.find_last_not_of("0123456789") + 1);
-  const bool has_port = stem.ends_with(':') && stem.size() < host.size();
-  std::string name = has_port ? stem.substr(0, stem.size() - 1) : host;
-  if (name.starts_with('[') && name.ends_with(']')) name = name.substr(1, name.size() - 2);
-  return !name.empty() && name != "localhost" && !parse_ip_address(name);
+  return is_foreign_host(host);
 }
 
 IncomingRequest parse_request_head(std::string_view text) {

@@ -20,7 +20,8 @@ struct IncomingRequest {
   std::string bearer;   // The token of "Authorization: Bearer TOKEN".
   std::string cookies;  // "NAME=VALUE; NAME=VALUE".
   std::string origin;
-  std::string fetch_site;  // The value of Sec-Fetch-Site.
+  std::string page_origin;  // X-Tandemq-Origin, in which the console names its own origin.
+  std::string fetch_site;   // The value of Sec-Fetch-Site.
   std::string if_none_match;
   std::string from;  // The login name of the person who runs tandemqctl; not verified.
   bool has_console_header = false;  // X-Tandemq: 1, which no form of another site can send.

@@ -164,6 +164,18 @@ void document_session_routes(Json& paths) {
     paths[path]["get"]["security"] = Json::array();
 }
 
+void document_merged_streams(Json& paths) {
+  const auto list_of = [](std::string_view type) {
+    return Json{{"type", "array"}, {"items", schema_reference(type)}};
+  };
+  Json operation = api_operation(
+      "streams", "monitoring", "Runs up to four live commands in one response.",
+      documented_body("One item per line.", list_of("MergedRows"), "application/x-ndjson"));
+  operation["requestBody"] = documented_body("The commands.", list_of("MergedCommand"));
+  operation["requestBody"]["required"] = true;
+  paths["/v1/streams"]["post"] = std::move(operation);
+}
+
 void document_monitoring_routes(Json& paths) {
   const auto add = [&paths](const std::string& path, const char* summary, Json good, Json bad) {
     std::string id = "get" + path;
@@ -201,6 +213,7 @@ Json openapi_document() {
     if (lowest_role(command))
       paths["/v1/" + command_name_with('/', command)]["post"] =
           operation_of(command, schemas.commands.value(std::string(command.name), Json::object()));
+  document_merged_streams(paths);
   document_monitoring_routes(paths);
   for (const DocumentedError& error : kDocumentedErrors)
     document["components"]["responses"][error.name] =

@@ -29,7 +29,7 @@ TEST_CASE("the page loads nothing but files of the program, as its policy demand
   for (std::sregex_iterator one(page.begin(), page.end(), link), end; one != end; ++one, ++links) {
     const std::string target = (*one)[1];
     const bool is_own = target.starts_with("data:") || target.starts_with("#") ||
-                        find_console_file(target) != nullptr;
+                        find_console_file("/" + target) != nullptr;  // A proxy may add a path.
     CHECK_MESSAGE(is_own, target);
   }
   CHECK(links >= 2);

@@ -229,6 +229,45 @@ TEST_CASE("the cookie needs its header and the console's own origin") {
   CHECK(status({{"X-Tandemq", "1"}, {"Host", "rebound.example"}}) == 403);
 }
 
+TEST_CASE("behind a proxy the page names its origin, which DNS rebinding must not explain") {
+  const ConsoleServed served;
+  const auto log_in = [&](const char* origin, const char* named, const char* site = "") {
+    const httplib::Headers headers = {
+        {"Origin", origin}, {"X-Tandemq-Origin", named}, {"Sec-Fetch-Site", site}};
+    return served.post("/v1/login", headers, R"({"code":"viewer"})");
+  };
+  for (const char* origin : {"https://mq.example", "http://192.0.2.7:8080", "http://[::1]"}) {
+    const auto response = log_in(origin, origin);
+    CHECK(response.status == 200);
+    CHECK(response.get_header_value("Set-Cookie").ends_with("; Secure") ==
+          std::string_view(origin).starts_with("https"));
+    CHECK(log_in(origin, "").status == 403);
+    CHECK(log_in(origin, origin, "same-site").status == 403);
+  }
+  for (const char* origin : {"http://rebound.example", "http://192.0.2.7.example:80", "null"})
+    CHECK(log_in(origin, origin).status == 403);
+}
+
+TEST_CASE("merged streams are checked and reported one by one") {
+  ConsoleServed served;
+  const std::string lines = served
+                                .post("/v1/streams", kViewer, R"([
+      {"command":"watch","arguments":{"brief":true}},
+      {"command":"topics follow","arguments":{"topic":"a"}},
+      {"command":"watch","arguments":7}])")
+                                .body;
+  for (const char* part :
+       {R"({"stream":0,"rows":[]})", R"({"stream":0,"rows":[{"brief":true}],"ended":true})",
+        R"({"stream":1,"rows":[{"error":"'topics follow' needs the role)",
+        R"({"stream":2,"rows":[{"error":)"})
+    CHECK_MESSAGE(lines.find(part) != std::string::npos, lines);
+  for (const char* body : {"{}", "[]", "[1]", R"([{"command":1}])", R"([{"command":"status"}])",
+                           R"([{"command":"backup download"}])", R"([{"command":"alert test"}])"})
+    CHECK(served.post("/v1/streams", kOperator, body).status == 400);
+  CHECK(served.post("/v1/streams", {}, R"([{"command":"watch"}])").status == 401);
+  CHECK(served.calls().size() == 3);
+}
+
 TEST_CASE("the server names the author, and takes no path") {
   const ConsoleServed served;
   const httplib::Headers admin = {{"Authorization", "Bearer admin"}};
