@@ -4,6 +4,8 @@ import { batch, signal } from '@preact/signals';
 
 const ROLES = ['viewer', 'operator', 'admin'];
 const RENEWAL_MS = 5000;
+const PROXY_ERRORS = { 413: 'The proxy refuses a request of this size. In nginx, raise client_max_body_size.',
+  502: 'The proxy cannot reach the broker.', 504: 'The broker does not respond to the proxy.' };
 
 export const session = signal(null);
 export const loginMessage = signal('');  // The reason why there is no session.
@@ -26,15 +28,16 @@ function endSession(message) {
   });
 }
 
+// The address is relative, because a proxy may serve the console below a path.
 async function send(path, body, abort) {
-  const response = await fetch(`/v1/${path}`, {
+  const response = await fetch(`v1/${path}`, {
     method: body ? 'POST' : 'GET', body: body && JSON.stringify(body), signal: abort,
-    headers: { 'Content-Type': 'application/json', 'X-Tandemq': '1' },
+    headers: { 'Content-Type': 'application/json', 'X-Tandemq': '1', 'X-Tandemq-Origin': location.origin },
   }).catch(() => { throw new Error('The broker does not respond.'); });
   if (response.ok) return response;
   const said = await response.json().catch(() => null);
-  const text = said?.error?.text ?? `The broker responded with status ${response.status}.`;
-  throw Object.assign(new Error(text), { status: response.status });
+  const text = said?.error?.text ?? PROXY_ERRORS[response.status] ?? `The broker responded with status ${response.status}.`;
+  throw Object.assign(new Error(text), { status: response.status, needsForce: response.headers.has('Tandemq-Needs-Force') });
 }
 
 // Status 401 can also mean a wrong password in a form, so only /v1/session ends the session.
@@ -90,20 +93,30 @@ export async function logOut() {
   endSession('');
 }
 
-// Calls `onRows` with each batch of rows, until the response ends.
-export async function read(name, args, onRows, abort) {
+// A 64-bit Sparkplug value does not fit a number, so it stays as it was written.
+const keepDigits = (_, value, context) => (/^-?\d+$/.test(context?.source) && !Number.isSafeInteger(value)
+  ? JSON.rawJSON(context.source) : value);
+const parseRow = (line) => JSON.parse(line, line.includes('"sparkplug":{') ? keepDigits : undefined);
+
+// Removes a last row that reports an error, and returns it as an Error.
+export const failureIn = (rows) => rows.at(-1)?.error && Object.keys(rows.at(-1)).length === 1
+  && Object.assign(new Error(rows.pop().error), { status: 409 });
+
+// Calls `onRows` with each batch of rows, until the response ends, and `onData` whenever bytes arrive.
+export async function read(name, args, onRows, abort, onData) {
   const response = await request(name.replaceAll(' ', '/'), args, abort);
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   onRows([]);  // The stream is open.
   for (let rest = ''; ;) {
+    onData?.();
     const { done, value } = await reader.read()
       .catch(() => { throw new Error('The connection to the broker was lost.'); });
     const lines = (rest + (value ?? '\n')).split('\n');
     rest = lines.pop();
-    const rows = lines.filter((line) => line).map((line) => JSON.parse(line));
-    const failure = rows.at(-1)?.error && Object.keys(rows.at(-1)).length === 1 && rows.pop();
+    const rows = lines.filter((line) => line).map(parseRow);
+    const failure = failureIn(rows);
     if (rows.length) onRows(rows);
-    if (failure) throw Object.assign(new Error(failure.error), { status: 409 });
+    if (failure) throw failure;
     if (done) return;
   }
 }

@@ -29,20 +29,22 @@
 //       failover. With `keep` the old rows stay while new arguments load.
 //   useStream(name, args, onRows, {onOpen})   {state: 'connecting' | 'live' | 'paused', error}. It
 //       reconnects after a failover, and pauses while the tab is hidden. onOpen runs before the first
-//       rows of each connection. A browser has six connections, so use at most three streams at once.
+//       rows of each connection. Up to three streams share the connection of `watch`, and all
+//       begin again when one of them changes (kit/streams.js).
 //   useDraft(key, initial)     [value, set, discard], like useState, but the value outlives a failover,
 //       a visit to another page and an expired session. It follows `initial` until it is set.
 //   useManaged(item)           true if a tool owns this item (config.managed); see <Managed>
 //   useDebounced(value, ms)
 //
 // SAVING (kit/save.js)
-//   save(name, args, {title, submit, extra, danger, done, version})   runs the dry run, shows its diff,
+//   save(name, args, {title, submit, extra, danger, done, rebase})   runs the dry run, shows its diff,
 //       and commits with if_version; it handles a conflict and a failover. It resolves to the rows of
 //       the commit, or to null if nothing was saved. It THROWS if the first dry run is refused: <Form>
 //       and <Button> show that, or catch it for the editor's `errors`. `extra` is content below the
-//       diff, or a function of the dry run's rows that returns it. `done` is the toast. `version` is the
-//       version on which a draft is based; the dialog warns if there is a newer one.
-//   askPatiently(name, args)   the first row of a command that only reads; it waits for a failover to end
+//       diff, or a function of the dry run's rows that returns it. `done` is the toast. An edit of something
+//       that the page has read needs `rebase(ask)`, which runs before each dry run. It reads that thing
+//       again, and returns arguments that replace those in `args`, or throws conflict(what).
+//   unchanged(what, seen, read)   a `rebase` that refuses the save unless `read(ask)` still returns `seen`
 //   <Diff lines />             lines of text, or {change} rows, with added and removed lines in colour
 //
 // LAYOUT (kit/layout.js). A `tone` is 'good', 'warn', 'bad', 'info', or absent for neutral.
@@ -106,6 +108,6 @@ export { Icon } from './kit/icons.js';
 export * from './kit/layout.js';
 export { Plot } from './kit/plot.js';
 export * from './kit/router.js';
-export { Diff, askPatiently, save } from './kit/save.js';
+export { Diff, conflict, save, unchanged } from './kit/save.js';
 export { Table } from './kit/table.js';
 export { toast } from './kit/toasts.js';

@@ -1,7 +1,8 @@
 // Hooks that keep a page's data current, across failovers, and only while the tab is visible.
 import { signal } from '@preact/signals';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { ask, may, primary, read, revision, session } from '../api.js';
+import { ask, may, primary, revision, session } from '../api.js';
+import { readLive } from './streams.js';
 
 const POLL_MS = 5000;
 const RETRY_MS = 1000;
@@ -58,8 +59,7 @@ export function useStream(name, args, onRows, { onOpen } = {}) {
   const isOn = Boolean(name) && isVisible.value;
   useEffect(() => (!isOn ? undefined : repeat(async (abort) => {
     setResult((old) => ({ ...old, state: 'connecting' }));
-    const error = await read(name, args ?? {}, (rows) => {
-      if (abort.aborted) return;
+    const error = await readLive(name, args ?? {}, (rows) => {
       if (rows.length > 0) {
         latest.current.onRows(rows);
       } else {

@@ -41,11 +41,11 @@ async function askPrimary(name, args) {
 
 const isRefusal = (error) => error.status < 500;
 
-// Runs a command that only reads, and returns its first row. It waits for a failover to end.
-export async function askPatiently(name, args = {}) {
+// Runs a command that only reads, and returns its rows. It waits for a failover to end.
+async function askPatiently(name, args = {}) {
   for (let tries = 1; ; ++tries) {
     try {
-      return (await askPrimary(name, args))[0];
+      return await askPrimary(name, args);
     } catch (error) {
       if (tries === RETRIES || (isRefusal(error) && error.status !== 409)) throw error;
       await new Promise((resolve) => { setTimeout(resolve, RETRY_MS); });
@@ -53,27 +53,44 @@ export async function askPatiently(name, args = {}) {
   }
 }
 
-const currentVersion = async () => (await askPatiently('config version')).version;
+const currentVersion = async () => (await askPatiently('config version'))[0].version;
+
+// The error for a save that would undo the work of someone else.
+export const conflict = (what, advice = 'Cancel, and begin again with the current state.') => Object.assign(
+  new Error(`Someone else has changed ${what} meanwhile, and saving would undo that. ${advice}`), { status: 409 });
+
+export const unchanged = (what, seen, read) => async (askRows) => {
+  if (await read(askRows) !== seen) throw conflict(what);
+};
 
 async function dryRun(name, args, version) {
   const rows = await askPrimary(name, { ...args, dry_run: true, if_version: version });
   const isUnchanged = rows.some((row) => row.changed === false || row.change?.startsWith('unchanged: '));
   const harm = rows.filter((row) => HARM.test(row.change)).map((row) => row.change.replace(HARM, '')).join(' ');
-  return { version, rows, isUnchanged, harm };
+  return { args, version, rows, isUnchanged, harm };
+}
+
+// The version was read before `rebase` runs, so the broker refuses the plan after any later change.
+async function makePlan(name, args, rebase, version) {
+  const replaced = await rebase?.(askPatiently).catch((error) => { refresh(); throw error; });
+  return { ...await dryRun(name, { ...args, ...replaced }, version),
+    notice: replaced && ['warn', 'Someone else has saved a change meanwhile. It is kept, and yours is added to it.'] };
 }
 
 // Finds out what a failed commit has left. Returns the next plan, with a notice for the user.
-async function recover(name, args, plan, error) {
+async function recover(name, args, rebase, plan, error) {
   const isUnsure = !isRefusal(error) || /outcome is unknown/.test(error.message);
   const failed = (text) => ({ ...plan, notice: ['bad', text] });
   try {
     const version = await currentVersion();
     if (version === plan.version) {
-      if (error.message.endsWith('add --force.')) return await dryRun(name, args, version);  // The harm is new.
+      if (error.needsForce) return await dryRun(name, plan.args, version);  // The harm is new.
       return isUnsure ? { ...plan, notice: ['warn', 'The connection was lost, and nothing was saved. Try again.'] }
         : failed(error.message);
     }
-    const next = await dryRun(name, args, version);
+    const repeated = isUnsure && await dryRun(name, plan.args, version);
+    if (repeated.isUnchanged) return repeated;
+    const next = await makePlan(name, args, rebase, version);
     return { ...next, notice: ['warn', isUnsure
       ? 'The connection was lost, and the change may have been saved. Saving again would change this:'
       : 'Someone else has changed the configuration meanwhile. Review the changes again.'] };
@@ -94,12 +111,12 @@ function Review({ name, args, first, options, close }) {
   const commit = async () => {
     setBusy(true);
     try {
-      const rows = await askPrimary(name, { ...args, if_version: plan.version, ...(plan.harm && { force: true }) });
+      const rows = await askPrimary(name, { ...plan.args, if_version: plan.version, ...(plan.harm && { force: true }) });
       // This line says whether both nodes have the change.
       const outcome = rows.findLast((row) => /^version \d+ is in effect/.test(row.change))?.change;
       finish(rows, outcome ? `${done.replace(/\.?$/, '.')} ${capital(outcome)}.` : done);
     } catch (error) {
-      const next = await recover(name, args, plan, error);
+      const next = await recover(name, args, options.rebase, plan, error);
       if (next.isUnchanged) finish(next.rows, 'The change is in effect.');
       else setPlan(next);
     }
@@ -110,7 +127,7 @@ function Review({ name, args, first, options, close }) {
     ${plan.notice && html`<${Notice} tone=${plan.notice[0]}>${sentence(plan.notice[1])}<//>`}
     <${Diff} lines=${plan.rows} />
     ${plan.harm && html`<${Notice} tone="bad">${plan.harm}<//>`}
-    <div class="stack" key=${plan.version}>${typeof extra === 'function' ? extra(plan.rows) : extra}</div>
+    <div class="stack" key=${plan.version}>${typeof extra === 'function' ? extra(plan.rows, plan.args) : extra}</div>
     <div class="form-actions" ref=${buttons}>
       <${Button} disabled=${isBusy} onClick=${() => close()}>Cancel<//>
       <${Button} primary danger=${danger} onClick=${commit}>${submit}<//>
@@ -118,16 +135,12 @@ function Review({ name, args, first, options, close }) {
 }
 
 export async function save(name, args = {}, options = {}) {
-  const plan = async () => dryRun(name, args, await currentVersion());
+  const plan = async () => makePlan(name, args, options.rebase, await currentVersion());
   // A failover may interrupt the dry run, which is safe to repeat.
   const first = await plan().catch((error) => (isRefusal(error) ? Promise.reject(error) : plan()));
   if (first.isUnchanged) {
     toast('There is nothing to save: this is already in effect.', 'info');
     return null;
-  }
-  if (options.version < first.version) {
-    first.notice = ['warn', 'The configuration has changed since you began to edit. '
-      + 'Check that these changes do not undo the work of someone else.'];
   }
   return openDialog((close) => html`
     <${Review} name=${name} args=${args} first=${first} options=${options} close=${close} />`);

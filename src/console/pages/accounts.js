@@ -1,7 +1,7 @@
 // Accounts: the people who may sign in to the console, and the API tokens of scripts.
 import {
   Badge, Button, Card, Field, Loaded, Notice, Page, Table, capital, day, formDialog, harmless, html, save, session,
-  showSecret, useCommand,
+  showSecret, unchanged, useCommand,
 } from '../kit.js';
 
 const PASSWORD_MIN = 12;
@@ -47,18 +47,21 @@ const addAccount = () => formDialog({
     { title: `Add ${values.name}`, submit: 'Add account', done: `${values.name} can sign in now.` }),
 });
 
-const changeRole = ({ name, role }) => formDialog({
+const sameAccount = (name, changedAt) => unchanged('this account', changedAt,
+  async (ask) => (await ask('admin list')).find((one) => one.name === name)?.changed_at);
+
+const changeRole = ({ name, role, changed_at: changedAt }) => formDialog({
   title: `Change the role of ${name}`, submit: 'Review',
   fields: html`<${RoleField} initial=${role} /><${OwnPasswordField} />`,
   onSubmit: (values) => save('admin set', { name, ...values },
-    { title: `Change the role of ${name}`, extra: sessionsEnd(name) }),
+    { title: `Change the role of ${name}`, extra: sessionsEnd(name), rebase: sameAccount(name, changedAt) }),
 });
 
-const resetPassword = ({ name }) => formDialog({
+const resetPassword = ({ name, changed_at: changedAt }) => formDialog({
   title: `Reset the password of ${name}`, submit: 'Review',
   fields: html`<${NewPasswordFields} /><${OwnPasswordField} />`,
   onSubmit: (values) => save('admin set', { name, ...withEqualPasswords(values) },
-    { title: `Reset the password of ${name}`, extra: sessionsEnd(name) }),
+    { title: `Reset the password of ${name}`, extra: sessionsEnd(name), rebase: sameAccount(name, changedAt) }),
 });
 
 const deleteAccount = ({ name }) => save('admin delete', { name }, {

@@ -1,7 +1,7 @@
 // The page Alerts: the channels with their state, a test, and the alerts that were sent.
 import {
   Badge, Button, Card, Facts, Field, Loaded, Notice, Page, Table, Time, capital, count, duration, formDialog, harmless,
-  html, may, plural, refresh, request, save, sentence, statement, status, useCommand, useState,
+  html, may, plural, refresh, request, save, sentence, statement, status, unchanged, useCommand, useState,
 } from '../kit.js';
 
 const STATES = { working: ['good', 'Working'], failing: ['bad', 'Failing'], untested: [undefined, 'Not tested yet'] };
@@ -50,12 +50,17 @@ const RECENT = [
     <div class="muted small">${harmless(row.finding)}</div>` },
 ];
 
+const alertValues = (settings) => Object.fromEntries(settings.filter(({ key }) => key.startsWith('alert.'))
+  .map(({ key, value }) => [key.slice('alert.'.length), value]));
+
 // Sends only what has changed, so that a setting of an environment variable blocks no other.
 function edit(title, fields, values) {
   const differs = ([key, value]) => (SECRETS.includes(key) ? value !== '' : String(value) !== values[key]);
   return formDialog({ title, fields, submit: 'Review', onSubmit: (typed) => {
     const changed = Object.entries(typed).filter(differs);
-    return changed.length === 0 || save('alert set', Object.fromEntries(changed), { title });
+    const summary = (all) => JSON.stringify(changed.map(([key]) => all[key]));
+    const rebase = unchanged('these settings', summary(values), async (ask) => summary(alertValues(await ask('config show'))));
+    return changed.length === 0 || save('alert set', Object.fromEntries(changed), { title, rebase });
   } });
 }
 
@@ -126,8 +131,7 @@ export function Alerts() {
   const list = useCommand('alert list', { limit: 200 });
   const settings = useCommand(may('alert set') ? 'config show' : null, {}, { every: 0 });
   const [results, setResults] = useState(null);
-  const values = settings.rows && Object.fromEntries(settings.rows.filter(({ key }) => key.startsWith('alert.'))
-    .map(({ key, value }) => [key.slice('alert.'.length), value]));
+  const values = settings.rows && alertValues(settings.rows);
   const states = list.rows?.filter((row) => row.type === 'channel') ?? [];
   const test = async () => setResults(await sendTest());
   return html`<${Page} title="Alerts" description="Be told about failovers and problems, without a monitoring system."

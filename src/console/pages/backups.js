@@ -52,7 +52,7 @@ const startDownload = (password, setProgress) => new Promise((resolve, reject) =
     if (!progress) update({ state: 'copying' });
     resolve();
     for (const row of rows) {
-      if (row.url) Object.assign(document.createElement('a'), { href: row.url, download: row.file }).click();
+      if (row.url) Object.assign(document.createElement('a'), { href: `.${row.url}`, download: row.file }).click();
       update(row);
     }
   };

@@ -1,7 +1,7 @@
 // Adds or edits one bridge. The draft is tested before its diff is shown.
 import {
   Badge, Button, Card, Empty, Field, Form, Loaded, Managed, Notice, Page, Table, Upload, capital, go, harmless, html,
-  link, read, save, sentence, statement, useCommand, useDraft, useManaged, useState,
+  link, read, save, sentence, statement, unchanged, useCommand, useDraft, useManaged, useState,
 } from '../kit.js';
 import { NEW_BRIDGE, NEW_TOPIC, STORED, bridgeText, hasSameServers, parseBridge, pemValue } from './bridges_text.js';
 
@@ -121,9 +121,14 @@ function Topics({ topics, onInput }) {
     <div><${Button} small icon="plus" onClick=${() => onInput([...topics, NEW_TOPIC])}>Add a topic<//></div>`;
 }
 
-function Editor({ stored, version }) {
+async function storedText(ask, name) {
+  const bridge = parseBridge((await ask('bridge settings')).map(({ note }) => note), name);
+  return bridge && bridgeText(bridge);
+}
+
+function Editor({ stored }) {
   const isNew = stored === NEW_BRIDGE;
-  const [draft, setDraft, discard] = useDraft(`bridge ${stored.name}`, { ...stored, version });
+  const [draft, setDraft, discard] = useDraft(`bridge ${stored.name}`, { ...stored, base: bridgeText(stored) });
   const [steps, setSteps] = useState(null);
   const isManaged = useManaged('bridges');
   const set = (part) => { setSteps(null); setDraft((old) => ({ ...old, ...part })); };
@@ -136,7 +141,8 @@ function Editor({ stored, version }) {
     const extra = failed ? html`<${Notice} tone="warn" title="The test has failed">${sentence(`${failed.step}: ${failed.found}.`)}
         ${' '}You can save anyway: messages wait in the queue until the bridge connects.<//>`
       : html`<${Notice} tone="good">The other site has accepted the connection and the login.<//>`;
-    const saved = await save('bridge set', { text, create: isNew }, { extra, version: draft.version,
+    const rebase = isNew ? null : unchanged('this bridge', draft.base, (ask) => storedText(ask, stored.name));
+    const saved = await save('bridge set', { text, create: isNew }, { extra, rebase,
       title: `${isNew ? 'Add' : 'Change'} the bridge ${draft.name}`, submit: failed ? 'Save anyway' : 'Save',
     }).catch((error) => { throw withoutLine(error); });
     if (saved) leave(draft.name);
@@ -165,10 +171,9 @@ function Editor({ stored, version }) {
 // Without a name, the form adds a bridge.
 export function BridgeForm({ name }) {
   const settings = useCommand('bridge settings', {}, { every: 0 });
-  const { record } = useCommand('config version', {}, { every: 0 });
   const content = ({ notes }) => {
     const stored = name ? parseBridge(notes, name) : NEW_BRIDGE;
-    return stored ? html`<${Editor} stored=${stored} version=${record?.version} />`
+    return stored ? html`<${Editor} stored=${stored} />`
       : html`<${Empty} icon="bridges" title="There is no such bridge" />`;
   };
   return html`<${Page} title=${name ? `Edit ${harmless(name)}` : 'Add a bridge'} back=${['Bridges', link('bridges')]}>

@@ -1,9 +1,10 @@
 // Access rules: edits the text of the ACL, tests the draft, and previews its effect before saving.
 import {
   Badge, Button, Card, Editor, Field, Form, Loaded, Managed, Notice, Page, Table, Tabs,
-  askPatiently, capital, formDialog, harmless, hasRole, html, link, save, selectLine, useCommand, useDebounced,
+  capital, conflict, formDialog, harmless, hasRole, html, link, save, selectLine, useCommand, useDebounced,
   useDraft, useRef, useState,
 } from '../kit.js';
+import { mergeRules } from './rules_merge.js';
 import './rules.css';
 
 const MAIN = 'acl';
@@ -143,12 +144,15 @@ function Rules({ saved }) {
     edit(added.text);
     setTimeout(() => select(added.line));  // After the editor has the new text.
   });
+  const rebase = async (ask) => {
+    const [now] = await ask('acl show', { item });
+    const rules = mergeRules(draft.base.rules, text, now.rules);
+    if (rules === null) throw conflict('the same rules', 'Copy your new lines, discard the draft, and add them again.');
+    return rules === text ? null : { rules };
+  };
   const review = async () => {
-    const args = { item, rules: text };
-    const now = await askPatiently('acl show', { item });
-    const { version } = now.rules === draft.base.rules ? now : draft.base;
-    if (await save('acl set', args, { title: 'Review the new rules', submit: 'Save rules', version,
-      done: 'The rules were saved.', extra: (diff) => html`<${Preview} draft=${args} diff=${diff} />` })) discard();
+    if (await save('acl set', { item, rules: text }, { title: 'Review the new rules', submit: 'Save rules', rebase,
+      done: 'The rules were saved.', extra: (diff, args) => html`<${Preview} draft=${args} diff=${diff} />` })) discard();
   };
 
   return html`<${Managed} item=${item} />

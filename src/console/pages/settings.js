@@ -2,7 +2,7 @@
 import './settings.css';
 import {
   Badge, Button, Card, Empty, Field, Form, Loaded, Page, Search, Segments, Tabs,
-  capital, harmless, html, link, save, useCommand, useDraft, useState,
+  capital, harmless, html, link, save, unchanged, useCommand, useDraft, useState,
 } from '../kit.js';
 import { History } from './settings_history.js';
 
@@ -25,10 +25,12 @@ const PLACES = { pair: 'In the files of both nodes', node: 'In each node’s fil
 const topicOf = ({ key }) => TOPICS.find(([, keys]) => keys.test(key))[0];
 const textOf = (setting) => (setting.hidden ? '' : setting.values?.join('\n') ?? setting.value);
 
-function Edit({ setting, text, onInput, onEnd }) {
+// `base` is the value with which the edit began.
+function Edit({ setting, text, base, onInput, onEnd }) {
   const { key, values, choices, hidden } = setting;
+  const rebase = unchanged(key, base, async (ask) => textOf((await ask('config show')).find((one) => one.key === key)));
   const change = async (name, args) => {
-    if (await save(name, { key, ...args }, { title: `Change ${key}` })) onEnd();
+    if (await save(name, { key, ...args }, { title: `Change ${key}`, rebase })) onEnd();
   };
   const review = () => {
     const lines = text.split('\n').map((line) => line.trim()).filter(Boolean);
@@ -62,13 +64,16 @@ function Setting({ setting }) {
         ${setting.needs_restart && html`<${Badge}>Needs a restart<//>`}</div>
       <${Description} text=${setting.description} isWhole=${draft !== null} />
     </div>
-    ${editable && draft !== null ? html`<${Edit} setting=${setting} text=${draft} onInput=${setDraft} onEnd=${discard} />`
+    ${editable && draft !== null ? html`<${Edit} setting=${setting} ...${draft}
+      onInput=${(text) => setDraft({ ...draft, text })} onEnd=${discard} />`
     : html`<div class="setting-value"><div>
         ${lines.length > 0 ? lines.map((line) => html`<div class="mono">${harmless(line)}</div>`)
     : html`<div class="muted">Not set</div>`}
         ${changed && setting.default && html`<div class="muted small">Default: ${setting.default}</div>`}
+        ${setting.overrides && html`<div class="muted small">Overrides ${harmless(setting.overrides)}</div>`}
         ${!editable && html`<div class="muted small">${PLACES[setting.scope] ?? setting.reason}</div>`}</div>
-      ${editable && html`<${Button} small icon="edit" label=${`Edit ${key}`} onClick=${() => setDraft(textOf(setting))}>Edit<//>`}
+      ${editable && html`<${Button} small icon="edit" label=${`Edit ${key}`}
+        onClick=${() => setDraft({ text: textOf(setting), base: textOf(setting) })}>Edit<//>`}
     </div>`}</li>`;
 }
 

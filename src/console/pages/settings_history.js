@@ -1,7 +1,7 @@
 // The history of the shared configuration: each version with its changes, and the way back to it.
 import {
   Badge, Button, Diff, Facts, Loaded, Notice, Table, changeText, dayAndTime, harmless, html, infoDialog, save, shorten,
-  useCommand,
+  unchanged, useCommand,
 } from '../kit.js';
 
 const VERSIONS_MAX = 1000;  // The broker keeps no more.
@@ -9,8 +9,9 @@ const CHANGE_MAX = 300;  // Characters. The details have the rest.
 
 const authorText = (author) => harmless(author).replace(/^(start of|reload on) /, '$1 node ');
 
-const rollBack = (version) => save('config rollback', { version }, {
+const rollBack = (version, newest) => save('config rollback', { version }, {
   title: `Roll back to version ${version}`, submit: 'Roll back', danger: true, done: `Version ${version} was restored.`,
+  rebase: unchanged('the configuration', newest, async (ask) => (await ask('config version'))[0].version),
   extra: html`<${Notice} tone="warn">This undoes all later changes, except those of accounts and API tokens.
     ${' '}Users that were deleted since can log in again, and users that were added since are deleted.<//>`,
 });
@@ -34,7 +35,7 @@ export function History() {
       { key: 'change', title: 'Change', wide: true, sort: false, render: ({ change }) => shorten(changeText(change), CHANGE_MAX) }];
     const actions = (row) => html`
       ${row.version !== newest && html`<${Button} small icon="history" aria-label=${`Roll back to version ${row.version}`}
-        onClick=${() => rollBack(row.version)}>Roll back<//>`}
+        onClick=${() => rollBack(row.version, newest)}>Roll back<//>`}
       <${Button} small icon="info" aria-label=${`Details of version ${row.version}`} onClick=${() => showVersion(row)}>Details<//>`;
     return html`<${Table} rows=${rows} label="Versions" rowKey="version" search="Search the history" columns=${columns}
       order=${{ key: 'version', descending: true }} actions=${actions}

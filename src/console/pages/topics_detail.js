@@ -3,6 +3,7 @@ import {
   Badge, Button, Card, DeviceLink, Facts, Field, Notice, Plot, Sentence, Time, bytes, confirm, formDialog,
   harmless, html, may, moment, run, shorten, toast, topicLink, useCommand, useState, useStream,
 } from '../kit.js';
+import { metricLines } from './topics_sparkplug.js';
 import { Preview, countsText, rateText } from './topics_tree.js';
 import { Value, jsonLines, payloadBytes } from './topics_value.js';
 
@@ -48,7 +49,7 @@ const deleteDialog = (topic) => confirm({
 
 function addPoint(points, message, plotted) {
   if (message.earlier && Date.now() - message.at > EARLIER_POINT_MS) return;
-  const numbers = (jsonLines(message.payload) ?? []).filter(({ number }) => Number.isFinite(number))
+  const numbers = (metricLines(message.sparkplug) ?? jsonLines(message.payload) ?? []).filter(({ number }) => Number.isFinite(number))
     .filter(({ field }, at) => at < FIELDS_MAX || plotted.includes(field));
   if (numbers.length === 0 || payloadBytes(message).length < message.payload_bytes) return;
   // The clock of a new primary may be behind.
@@ -56,6 +57,8 @@ function addPoint(points, message, plotted) {
   points.push({ at, numbers: new Map(numbers.map(({ field, number }) => [field, number])) });
   if (points.length > POINTS_MAX) points.shift();
 }
+
+const hasSamePayload = (one, other) => one.payload === other.payload && one.payload_base64 === other.payload_base64;
 
 // Collects the messages since the topic was selected. They outlive a failover.
 function useMessages(topic, plotted) {
@@ -69,7 +72,7 @@ function useMessages(topic, plotted) {
         continue;
       }
       const isOwn = row.topic === topic;
-      const isKnown = row.earlier && seen.last && (row.at <= seen.last.at || row.payload === seen.last.payload);
+      const isKnown = row.earlier && seen.last && (row.at <= seen.last.at || hasSamePayload(row, seen.last));
       if (isKnown) continue;
       if (isOwn) seen.last = row;
       if (isOwn) addPoint(seen.points, row, plotted);

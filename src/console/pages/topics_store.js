@@ -31,8 +31,8 @@ function takeRow({ rows, listings }, row) {
   // A new primary does not know the last value, and a crowded broker may have discarded it.
   const hasPayload = 'payload' in row || 'payload_base64' in row;
   if (old?.value_at && (old.value_at > (row.value_at ?? 0) || (old.value_at === row.value_at && !hasPayload))) {
-    const { value_at, payload_bytes, payload, payload_base64 } = old;
-    Object.assign(row, { value_at, payload_bytes, payload, payload_base64 });
+    const { value_at, payload_bytes, payload, payload_base64, sparkplug } = old;
+    Object.assign(row, { value_at, payload_bytes, payload, payload_base64, sparkplug });
   }
   const hasChanged = old ? row.value_at !== old.value_at || (!row.busy && row.last_at > old.last_at)
     : listings.has(prefixOf(row.topic));

@@ -4,6 +4,7 @@ import {
   Empty, Icon, Loading, bytes, classes, compact, count, duration, harmless, html, plural, shorten, topicLink,
   useEffect, useRef, useState,
 } from '../kit.js';
+import { metricsText } from './topics_sparkplug.js';
 import { isListable } from './topics_store.js';
 
 const NAME_MAX = 80;
@@ -33,7 +34,8 @@ export function countsText({ topics_below: live, retained_below: retained }) {
     .filter(Boolean).join(', ');
 }
 
-export function Preview({ of: { payload, payload_base64: binary, payload_bytes: size } }) {
+export function Preview({ of: { payload, payload_base64: binary, payload_bytes: size, sparkplug } }) {
+  if (sparkplug?.metrics.length > 0) return html`<span class="mono">${harmless(shorten(metricsText(sparkplug), VALUE_MAX))}</span>`;
   if (payload) return html`<span class="mono">${harmless(shorten(payload.replace(/\s+/g, ' '), VALUE_MAX))}</span>`;
   return html`<span class="muted">${size === 0 ? 'empty' : `${binary ? 'binary, ' : ''}${bytes(size)}`}</span>`;
 }

@@ -1,5 +1,6 @@
-// A payload as formatted JSON, text or hex, and the numbers in it that can be plotted.
+// A payload as Sparkplug metrics, formatted JSON, text or hex, and the numbers in it that can be plotted.
 import { Button, Copy, Segments, bytes, download, harmless, html, shorten, useMemo, useState } from '../kit.js';
+import { metricLines, metricsNote } from './topics_sparkplug.js';
 
 const JSON_VALUES_MAX = 2000;  // A larger document is shown as text.
 const STRING_MAX = 2000;
@@ -59,30 +60,33 @@ function hexText(data) {
   return rows.join('\n');
 }
 
-const JsonView = ({ lines, plotted, onPlot }) => lines.map(({ depth, label, text, field, isText, comma }) => html`
+const JsonView = ({ lines, plotted, onPlot }) => lines.map(({ depth, label, text, field, isText, comma, remark }) => html`
   <span class="json-line">${'  '.repeat(Math.min(depth, INDENT_MAX))}${harmless(shorten(label ?? '', STRING_MAX))}${
   field === undefined ? html`<span class=${isText ? 'json-text' : null}>${harmless(shorten(text, STRING_MAX))}</span>`
     : html`<button type="button" class="json-number" aria-pressed=${String(plotted.includes(field))}
         title=${`Plot ${harmless(shorten(field, STRING_MAX)) || 'the value'}`} onClick=${() => onPlot(field)}>${text}</button>`
-}${comma && ','}</span>`);
+}${comma && ','}${remark && html`<span class="muted">${`  ${remark}`}</span>`}</span>`);
 
 export function Value({ message, plotted, onPlot }) {
   const [chosen, setChosen] = useState(null);
   const data = useMemo(() => payloadBytes(message), [message]);
   const isCut = data.length < message.payload_bytes;
-  const lines = useMemo(() => (isCut ? null : jsonLines(message.payload)), [message]);
+  const lines = useMemo(() => metricLines(message.sparkplug) ?? (isCut ? null : jsonLines(message.payload)), [message]);
+  const structured = message.sparkplug ? 'Sparkplug' : 'JSON';
+  const note = message.sparkplug && metricsNote(message.sparkplug);
   if (message.payload_bytes === 0) return html`<p class="muted">The payload is empty.</p>`;
-  const views = [lines && 'JSON', message.payload !== undefined && 'Text', 'Hex'].filter(Boolean);
+  const views = [lines && structured, message.payload !== undefined && 'Text', 'Hex'].filter(Boolean);
   const view = views.includes(chosen) ? chosen : views[0];
   const shown = view === 'Hex' ? Math.min(data.length, HEX_BYTES_MAX) : data.length;
   return html`<div class="row"><${Segments} label="Format" options=${views} value=${view} onInput=${setChosen} />
       ${message.payload !== undefined && html`<${Copy} text=${message.payload} />`}
       ${!isCut && html`<${Button} small icon="download" onClick=${() => download('payload.bin', data)}>Download<//>`}</div>
     <pre class=${`code topic-value as-${view.toLowerCase()}`} tabindex="0" role="group" aria-label="Payload">${
-  view === 'JSON' ? html`<${JsonView} lines=${lines} plotted=${plotted} onPlot=${onPlot} />`
+  view === structured ? html`<${JsonView} lines=${lines} plotted=${plotted} onPlot=${onPlot} />`
     : view === 'Text' ? message.payload.split(/\r?\n/).map(harmless).join('\n') : hexText(data)}</pre>
     ${shown < message.payload_bytes && html`<p class="muted small">These are the first ${bytes(shown)} of
       ${' '}${bytes(message.payload_bytes)}.${isCut && message.earlier && ' The next message is shown in full.'}</p>`}
-    ${view === 'JSON' && plotted.length === 0 && lines.some(({ field }) => field)
+    ${view === structured && note && html`<p class="muted small">${note}</p>`}
+    ${view === structured && plotted.length === 0 && lines.some(({ field }) => field)
     && html`<p class="muted small">Click a number to plot it.</p>`}`;
 }

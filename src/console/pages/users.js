@@ -2,7 +2,7 @@
 import {
   Badge, Button, DeviceLink, Dialog, Editor, Field, Form, Notice, Page, Segments, Table, Upload,
   count, formDialog, harmless, html, infoDialog, lineErrors, openDialog, plural, save, sentence, shorten,
-  showSecret, useCommand, useDraft, useState,
+  showSecret, unchanged, useCommand, useDraft, useState,
 } from '../kit.js';
 
 const POLL_MS = 15_000;  // Each list reads the whole password file.
@@ -62,11 +62,16 @@ const addMany = (item) => formDialog({
   },
 }).then(showPasswords);
 
+// A new password for a deleted user would create the user again.
+const stillExists = (item, user) => unchanged('this user', true,
+  async (ask) => (await ask('passwd list', { item, search: user })).some((row) => row.user === user));
+
 const resetPassword = (item, user) => formDialog({
   title: `A new password for ${nameOf(user)}`, submit: 'Review', fields: html`<${PasswordFields} />`,
   text: 'Devices that use the old password are disconnected, unless auth.keep_connections is set.',
   onSubmit: (values) => savePassword({ ...values, item, user },
-    { title: `Replace the password of ${nameOf(user)}`, submit: 'Replace password', done: 'The password was replaced.' }),
+    { title: `Replace the password of ${nameOf(user)}`, submit: 'Replace password', done: 'The password was replaced.',
+      rebase: stillExists(item, user) }),
 }).then(showPasswords);
 
 const deleteUser = (item, user) => save('passwd delete', { item, user },

@@ -1,12 +1,12 @@
 // The state that every page shows: the pair's verdict, and the current problems.
 import { batch, computed, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { loadCommands, primary, read, status } from '../api.js';
+import { loadCommands, primary, status } from '../api.js';
 import { isVisible, repeat, useCommand } from '../kit/hooks.js';
+import { readLive } from '../kit/streams.js';
 import { judge } from './judge.js';
 
 const TICK_MS = 1000;  // The node sends its status this often.
-const TIMEOUT_MS = 2000;  // A dead machine does not close its connections.
 const RETRY_MS = 200;
 const PROBLEMS_MS = 10_000;
 const RECOVERY_MS = 15_000;
@@ -44,18 +44,9 @@ function onStatus(next) {
 
 // Reads the endless response of `watch`. An error needs no report: the verdict names the silence.
 async function watch(abort) {
-  const silence = new AbortController();
-  let timer;
-  const wait = () => {
-    clearTimeout(timer);
-    timer = setTimeout(() => silence.abort(), TIMEOUT_MS);
-  };
-  wait();
-  await read('watch', { brief: !needsFullStatus.peek() }, (rows) => {
-    wait();
-    if (rows.length > 0 && !abort.aborted) onStatus(rows.at(-1));
-  }, AbortSignal.any([abort, silence.signal])).catch(() => {});
-  clearTimeout(timer);
+  await readLive('watch', { brief: !needsFullStatus.peek() }, (rows) => {
+    if (rows.length > 0) onStatus(rows.at(-1));
+  }, abort).catch(() => {});
   return RETRY_MS;
 }
 
