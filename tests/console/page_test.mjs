@@ -157,8 +157,8 @@ test('devices are searched, sorted and traced', async () => {
   await page.getByRole('button', { name: 'Disconnect' }).waitFor();
   await press(page, 'Live trace');
   await page.getByText('Live', { exact: true }).waitFor();
-  saw.publish('cut', '1');
-  await page.getByRole('cell', { name: 'PUBLISH in' }).first().waitFor();
+  // The trace begins again if the node falls silent for a moment.
+  await until(() => saw.publish('cut', '1') && page.getByRole('cell', { name: 'PUBLISH in' }).first().isVisible(), 'the packet');
 
   await visit(page, '#/problems/doctor');
   for (const { name } of pair.nodes) await page.getByRole('cell', { name, exact: true }).first().waitFor();
@@ -178,6 +178,7 @@ test('a page that is hidden asks for nothing', async () => {
   await hide(true);
   await until(async () => await page.title() === 'tandemq', 'a neutral title');
   await settled(page);
+  await until(() => page.unfinished.size === 0, 'the stream to end');
   let asked = 0;
   page.on('request', () => { ++asked; });
   await page.clock.fastForward(60_000);

@@ -2,7 +2,7 @@
 // browser that looks at it there.
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import Module, { createRequire } from 'node:module';
 import net from 'node:net';
 import os from 'node:os';
@@ -138,12 +138,25 @@ export class Pair {
     this.url = `http://127.0.0.1:${await listen(this.address)}/`;
   }
 
+  // Moves `url` below a path of an nginx that has only `proxy_pass`.
+  async addProxy() {
+    const [port] = given.proxy ?? await freePorts(1);
+    copyFileSync(`${ROOT}tests/console/nginx.conf`, path.join(this.directory, 'nginx.conf'));
+    writeFileSync(path.join(this.directory, 'server.conf'),
+      `listen 127.0.0.1:${port}; location /mq/ { proxy_pass ${this.url}; }`);
+    this.proxy = spawn('nginx', ['-p', this.directory, '-c', 'nginx.conf', '-e', 'nginx.log'],
+      { stdio: 'ignore', env: { PATH: `${ROOT}build/tools/bin:${process.env.PATH}` } });
+    this.url = `http://127.0.0.1:${port}/mq/`;
+    await until(() => fetch(this.url).catch(() => null), 'nginx to listen');
+  }
+
   // A link as `tandemqctl console` prints it, at that address.
   link(...words) {
     return this.url + this.leader().ctl('console', ...words).match(/#\S+/)[0];
   }
 
   async stop() {
+    this.proxy?.kill('SIGKILL');
     this.address.close();
     for (const socket of this.sockets) socket.destroy();
     await Promise.all(this.nodes.filter((node) => !node.isDead).map((node) => node.end('SIGTERM')));
@@ -153,7 +166,7 @@ export class Pair {
 
 // Appends a complete response of the API to the file that test_console.py checks against openapi.json.
 async function recordResponse(request) {
-  const { pathname } = new URL(request.url());
+  const pathname = new URL(request.url()).pathname.replace(/^\/mq/, '');
   if (!given.responses || !pathname.startsWith('/v1/')) return;
   const response = await request.response().catch(() => null);
   const body = await response?.text().catch(() => null);  // The page may have closed.
@@ -195,6 +208,9 @@ export class Browser {
     page.on('request', (request) => page.pending.add(request));
     page.on('response', (response) => page.pending.delete(response.request()));
     page.on('requestfailed', (request) => page.pending.delete(request));
+    page.unfinished = new Set();  // The requests that hold a connection.
+    page.on('request', (request) => page.unfinished.add(request));
+    for (const end of ['requestfinished', 'requestfailed']) page.on(end, (request) => page.unfinished.delete(request));
     return page;
   }
 

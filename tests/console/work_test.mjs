@@ -1,10 +1,10 @@
-// An administrator's work in the web console, without a shell, while primaries are killed.
+// An administrator's work in the web console, behind nginx and without a shell, while primaries are killed.
 // The tests are the steps of one story, so each needs those before it. Once the account exists,
 // only the harness runs tandemqctl, to wait for the pair to be in sync.
 import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { Browser, Pair, choose, debian, until } from './pair.mjs';
+import { Browser, Pair, choose, debian, until, visit } from './pair.mjs';
 
 const mqtt = debian('mqtt');
 const PASSWORD = 'the password of anna';
@@ -58,6 +58,7 @@ async function elsewhere(command, args) {
 before(async () => {
   [pair, browser] = await Promise.all([Pair.start(), Browser.start()]);
   pair.leader().ctlWithInput(`${PASSWORD}\n`, 'admin', 'add', 'anna', '--role=admin');
+  await pair.addProxy();
   page = await browser.open(pair.url, { reducedMotion: 'reduce' });
 });
 after(async () => {
@@ -112,6 +113,7 @@ test('a value is found in the tree and plotted, and the plot continues after a f
   await leaf.click();
   await page.getByRole('button', { name: '41.5', exact: true }).click();
   await publishUntil(42.5, plot('from 41.5 to 42.5'));
+  await until(() => page.unfinished.size === 1, 'the status, the tree and the topic to share a connection');
 
   const killed = await killPrimary();
   await connectDevice();
@@ -119,7 +121,14 @@ test('a value is found in the tree and plotted, and the plot continues after a f
   await killed.start();
 });
 
-test('a save that meets the change of someone else is reviewed again', async () => {
+test('the metrics of a Sparkplug payload are shown with all their digits', async () => {
+  const payload = Buffer.from('12100a016e200858ffffffffffffffffff01', 'hex');  // n is the largest UInt64.
+  await elsewhere('publish', { topic: 'spBv1.0/plant/NDATA/oven', payload_base64: payload.toString('base64'), retain: true });
+  await visit(page, '#/topics/spBv1.0/plant/NDATA/oven');
+  await page.getByRole('group', { name: 'Payload' }).getByText('n: 18446744073709551615').waitFor();
+});
+
+test('a save that meets the change of someone else is reviewed again, and keeps that change', async () => {
   await choose(page, 'Access rules');
   const saved = await editor().inputValue();
   await editor().fill(`${saved}topic reed x\n`);
@@ -128,10 +137,22 @@ test('a save that meets the change of someone else is reviewed again', async () 
   await press(page, 'Review and save');
   const review = dialog('Review the new rules');
   await review.getByText('pattern read mine').waitFor();
-  await elsewhere('acl/set', { rules: `${saved}pattern read theirs\n` });
+  await elsewhere('acl/set', { rules: saved.replace('readwrite hall', 'write hall') });
   await press(review, 'Save rules');
   await review.getByText('Someone else has changed the configuration').waitFor();
-  await approve('Review the new rules', 'pattern read theirs', 'Save rules');
+  await approve('Review the new rules', 'pattern read mine', 'Save rules');
+  const { rules } = JSON.parse(await elsewhere('acl/show', {}));
+  assert.equal(rules, `${saved.replace('readwrite hall', 'write hall')}pattern read mine\n`);
+});
+
+test('a new password does not bring back a user whom someone else has deleted', async () => {
+  await elsewhere('passwd/generate', { user: ['guest'] });
+  await choose(page, 'Users');
+  await press(page, 'New password for guest');
+  await elsewhere('passwd/delete', { user: 'guest' });
+  await press(dialog('A new password for guest'), 'Review');
+  await page.getByText('Someone else has changed this user').waitFor();
+  await press(dialog('A new password for guest'), 'Cancel');
 });
 
 test('a setting is changed and rolled back', async () => {

@@ -1,5 +1,4 @@
 // Combines two people's edits of the access rules.
-const hasHeading = (lines) => lines.some((line) => /^\s*(user|role)\s/.test(line));
 const linesOf = (text) => (text ? text.replace(/\n$/, '').split('\n') : []);
 
 // Returns the range of `base` that contains all differences, and the lines that replace it.
@@ -16,9 +15,18 @@ function editOf(base, lines) {
 function applyInOrder(base, first, second) {
   if (first.to > second.from) return null;
   const between = base.slice(first.to, second.from);
-  // A heading that the first edit changes could hand the rules of the second one to another user.
-  if (hasHeading([...base.slice(first.from, first.to), ...first.lines]) && !hasHeading(between)) return null;
   return [...base.slice(0, first.from), ...first.lines, ...between, ...second.lines, ...base.slice(second.to), ''].join('\n');
+}
+
+// Returns the set of rules, each together with the user or role to which it belongs.
+function rulesOf(text) {
+  const rules = new Set();
+  let heading = '';
+  for (const line of linesOf(text).map((one) => one.trim())) {
+    if (/^(user|role)\s/.test(line)) heading = line;
+    else if (line && !line.startsWith('#')) rules.add(`${heading}\n${line}`);
+  }
+  return rules;
 }
 
 // Returns the text with the changes from `base` to `mine` and to `theirs`, or null if they conflict.
@@ -26,5 +34,10 @@ export function mergeRules(base, mine, theirs) {
   if (theirs === base || theirs === mine) return mine;
   const lines = linesOf(base);
   const [own, other] = [mine, theirs].map((text) => editOf(lines, linesOf(text)));
-  return applyInOrder(lines, other, own) ?? applyInOrder(lines, own, other);
+  // An edit of a heading can hand the rules below it to another user, so the result is checked.
+  const [before, ...sides] = [base, mine, theirs].map(rulesOf);
+  const wanted = sides.flatMap((side) => [...side]).filter((rule) => !before.has(rule) || sides.every((side) => side.has(rule)));
+  const isWanted = (rules) => rules.size === new Set(wanted).size && wanted.every((rule) => rules.has(rule));
+  return [applyInOrder(lines, other, own), applyInOrder(lines, own, other)]
+    .find((merged) => merged !== null && isWanted(rulesOf(merged))) ?? null;
 }

@@ -22,7 +22,7 @@ FILES = sorted((ROOT / "tests/console").glob("*_test.mjs"))
 def test_console(file, tmp_path):
     options, (user, password) = strict_options(tmp_path, [])
     given = {"options": [*options, *long_timeouts([])], "ports": [free_port() for _ in range(6)],
-             "login": {"username": user, "password": password}}
+             "login": {"username": user, "password": password}, "proxy": [free_port()]}
     responses = tmp_path / "responses"
     responses.touch()
     given["responses"] = str(responses)

@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from support import profile, wire
+from support import profile, sparkplug, wire
 from support.certificates import Authority
 from support.client import Client
 from support.logins import reload
@@ -500,3 +500,25 @@ def test_check_config_reads_the_tls_files(tmp_path):
     done = subprocess.run([SINK, f"--config={conf}", "--check-config"], capture_output=True,
                           text=True, timeout=10)
     assert done.returncode == 1 and f"broker.ca = '{tmp_path}/missing'" in done.stderr, done
+
+
+@pytest.mark.once
+def test_sparkplug_values_keep_their_names_when_the_sink_restarts(daemon, postgres, sink):
+    broker = daemon()
+    running = sink(broker)
+    wait_until(lambda: subscribed(broker), "the sink", running.text)
+    birth, data = (sparkplug.topic(kind, "oven") for kind in ("NBIRTH", "NDATA"))
+    long_name = "celsius" * 20  # PostgreSQL wraps the base64 of its birth.
+    with broker.connected() as edge:
+        edge.publish(data, sparkplug.aliased(-1), qos=1)
+        edge.publish(birth, sparkplug.aliased(-2, long_name), qos=1)
+        await_empty_queues(broker)
+        running.stop()
+        edge.publish(data, sparkplug.aliased(-3), qos=1)
+        edge.publish(birth, sparkplug.aliased(-4, "bar"), qos=1)
+        edge.publish(data, sparkplug.aliased(-5), qos=1)
+        edge.publish(data, sparkplug.aliased(-6)[:-1], qos=1)
+    running.start()
+    await_empty_queues(broker)
+    assert postgres.sql("SELECT json#>>'{metrics,0,name}', value FROM mqtt ORDER BY id") == [
+        ["", ""], [long_name, "-2"], [long_name, "-3"], ["bar", "-4"], ["bar", "-5"], ["", ""]]

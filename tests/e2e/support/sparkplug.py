@@ -16,8 +16,8 @@ OFFLINE = "offline"  # Stands for the value of a dead node in a view.
 
 # Field numbers of Payload and Metric, and data types, from the specification's schema.
 TIMESTAMP, METRICS, SEQ = 1, 2, 3
-NAME, DATATYPE, LONG_VALUE, BOOLEAN_VALUE = 1, 4, 11, 14
-UINT64, BOOLEAN = 8, 11
+NAME, ALIAS, DATATYPE, INT_VALUE, LONG_VALUE, BOOLEAN_VALUE = 1, 2, 4, 10, 11, 14
+INT16, UINT64, BOOLEAN = 2, 8, 11
 
 
 def _field(number, value):
@@ -55,6 +55,12 @@ def encode(metrics, seq=None):
         payload += _field(METRICS, _field(NAME, name.encode()) + _field(DATATYPE, datatype) +
                           _field(field, value))
     return payload if seq is None else payload + _field(SEQ, seq)
+
+
+def aliased(value, name=None):
+    """Returns a Payload with one Int16 that has the alias 1. With a name, it declares the metric."""
+    declaration = _field(NAME, name.encode()) + _field(DATATYPE, INT16) if name else b""
+    return _field(METRICS, declaration + _field(ALIAS, 1) + _field(INT_VALUE, value % 2**32))
 
 
 def decode(payload):
