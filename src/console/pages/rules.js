@@ -81,6 +81,7 @@ function Tester({ draft, isTyping, onSelect }) {
       ${error && html`<${Notice} tone="bad">${harmless(error)}<//>`}
       ${record && html`<${Notice} tone=${record.allowed ? 'good' : 'bad'} title=${record.allowed ? 'Allowed' : 'Denied'}>
         <p>${harmless(record.reason)}</p>
+        ${record.login && html`<p>${harmless(record.login)}</p>`}
         ${record.rule && html`<p>${record.uses_draft && html`<${LineLink} line=${record.line} onSelect=${onSelect} />`}
           <code>${harmless(record.rule)}</code></p>`}
         ${record.uses_draft === false && html`<p>This client's listener has other rules than these.</p>`}<//>`}
