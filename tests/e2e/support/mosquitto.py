@@ -1,6 +1,8 @@
 """Debian's Mosquitto, and the move of its sessions to a daemon."""
 
+import contextlib
 import getpass
+import socket
 import subprocess
 
 import pytest
@@ -11,6 +13,15 @@ from support.paths import CTL, TOOLS
 from support.ports import free_port, is_listening
 from support.sessions import keep, resume
 from support.wait import wait_until
+
+
+def await_main_loop(port):
+    """Returns when Mosquitto has closed a connection. Version 2.0.11 listens before it enters its
+    main loop, and until then SIGTERM either kills the process or is forgotten."""
+    with socket.create_connection(("127.0.0.1", port), TIMEOUT_S) as probe:
+        probe.shutdown(socket.SHUT_WR)
+        with contextlib.suppress(ConnectionResetError):
+            probe.recv(1)
 
 
 class Mosquitto:
@@ -29,6 +40,7 @@ class Mosquitto:
             self.process = subprocess.Popen([*self.command, "-c", self.conf],
                                             stdout=log, stderr=log)
         wait_until(lambda: is_listening(self.port), "Mosquitto to listen", self.text)
+        await_main_loop(self.port)
 
     def connected(self, version, name=None, **options):
         client = Client(self.port, version)
