@@ -16,6 +16,8 @@ namespace tandemq {
 // Precedes the client id in the publisher of a will. No client id can begin so. A flag would not
 // do: a peer of version 1.0.0 would drop it, and the digests of the two nodes would then differ.
 inline constexpr std::string_view kWillOf = "$bridge/ will of ";
+// Precedes TransportLogin::receipt in the publisher of a stored will, for the same reason.
+inline constexpr std::string_view kLoginReceipt = "$bridge/ login ";
 
 struct Message {
   MessageId id = MessageId::none;
@@ -36,6 +38,7 @@ struct Message {
 
   [[nodiscard]] bool is_will() const { return publisher.starts_with(kWillOf); }
   [[nodiscard]] std::string_view client_id() const {
+    if (publisher.starts_with(kLoginReceipt)) return {};
     return std::string_view(publisher).substr(is_will() ? kWillOf.size() : 0);
   }
   [[nodiscard]] bool expired_at(Instant now) const { return expires_at <= now; }

@@ -213,6 +213,9 @@ void Node::set_up_broker(BrokerContext& context) {
   context.logins.accepts_transport = [this](std::uint16_t listener, const TransportLogin& login) {
     return certificates_.accepts(listener, login);
   };
+  context.logins.accepts_receipt = [this](std::string_view receipt) {
+    return certificates_.accepts_receipt(receipt);
+  };
   context.logins.hashes.checks_max = server_->password_checks_max();
   context.logins.remote.checks_max = HttpLogins::kAtOnce;
   context.telemetry.sys.traffic = [this] { return server_->traffic(); };

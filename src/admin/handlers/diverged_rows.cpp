@@ -72,7 +72,7 @@ Json describe(const Unsubscribed& m) {
 Json describe(const MessageStored& m) {
   Json row = row_of_type("message");
   row["message"] = number(m.message->id);
-  if (!m.message->publisher.empty()) row["client"] = m.message->client_id();
+  if (!m.message->client_id().empty()) row["client"] = m.message->client_id();
   put_message(row, *m.message);
   return row;
 }

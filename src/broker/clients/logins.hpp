@@ -88,6 +88,8 @@ struct Logins {
   Milliseconds clock_ahead{};  // Step::now minus the wall clock, by which tokens expire.
   // The check whether a listener still accepts a certificate or a key. The owner may set it.
   std::function<bool(std::uint16_t listener, const TransportLogin&)> accepts_transport;
+  // The same check for the TransportLogin::receipt of a client that is offline.
+  std::function<bool(std::string_view receipt)> accepts_receipt;
 
   // Removes a closed connection from all queues.
   void remove(ConnectionId connection);

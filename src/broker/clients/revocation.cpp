@@ -35,14 +35,18 @@ bool removed_users_may_return(const BrokerPolicy& policy) {
   return true;
 }
 
-// Discards the will of a client whose certificate or key is revoked. Its session stays for a new
-// certificate or key, and counts as orphaned until then.
+// The session of a revoked device stays for a new certificate or key, and is orphaned until then.
+void orphan_sessions(const std::string& user, Revocation& work) {
+  if (user.empty()) return;
+  work.kept_users.insert(user);
+  work.removes_users = true;
+}
+
+// Discards the will of a client whose certificate or key is revoked.
 void disown_device(Step& step, Connection& connection, Revocation& work) {
   if (connection.will_set) discard_will(step, connection.client_id);
   connection.will_set = false;
-  if (connection.user_name.empty()) return;
-  work.kept_users.insert(connection.user_name);
-  work.removes_users = true;
+  orphan_sessions(connection.user_name, work);
 }
 
 // The next three functions each check one item, and return false if none is left.
@@ -64,9 +68,12 @@ bool revoke_next_connection(Step& step, Revocation& work) {
 
 bool revoke_next_will(Step& step, Revocation& work) {
   const auto next = step.state.wills().upper_bound(work.last_will);
-  if (!work.removes_users || next == step.state.wills().end()) return false;
+  if (next == step.state.wills().end()) return false;
   work.last_will = next->first;
-  if (step.connection_of(work.last_will) == nullptr) discard_revoked_will(step, work.last_will);
+  if (step.connection_of(work.last_will) != nullptr) return true;
+  const WillSet& will = next->second.will;
+  if (is_device_revoked(step.context, will)) orphan_sessions(will.user_name, work);
+  discard_revoked_will(step, work.last_will);
   return true;
 }
 

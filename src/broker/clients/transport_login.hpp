@@ -21,6 +21,9 @@ struct TransportLogin : boost::intrusive_ref_counter<TransportLogin> {
   // user, and unset if the listener does not take user names from there.
   std::optional<std::string> user;
   Lifetime lifetime;  // The lifetime of the client's certificate that ends first, if it has any.
+  // A short text that identifies the certificates or the key. The client's will stores it, so that
+  // a revocation also reaches a client that is offline. Empty if a proxy has checked the client.
+  std::string receipt;
 };
 using TransportLoginRef = boost::intrusive_ptr<const TransportLogin>;
 

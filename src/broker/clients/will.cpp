@@ -42,6 +42,9 @@ void set_will(Step& step, Connection& connection, const mqtt::Will& will) {
   message.topic = will.topic;
   message.payload = will.payload;
   message.forwarded = forwarded_without_via(will.properties);
+  const TransportLoginRef& login = connection.origin->transport;
+  if (login && !login->receipt.empty())
+    message.publisher = std::string(kLoginReceipt) + login->receipt;
   WillSet set;
   set.client_id = connection.client_id;
   set.user_name = connection.user_name;
@@ -132,9 +135,17 @@ void discard_will(Step& step, std::string_view client_id) {
   clear_will(step, client_id);
 }
 
+bool is_device_revoked(const BrokerContext& context, const WillSet& will) {
+  const std::string_view publisher = will.message->publisher;
+  const auto& accepts = context.logins.accepts_receipt;
+  return publisher.starts_with(kLoginReceipt) && !context.policy.config.auth.keep_connections &&
+         accepts && !accepts(publisher.substr(kLoginReceipt.size()));
+}
+
 bool discard_revoked_will(Step& step, std::string_view client_id) {
   const WillSet& will = step.state.wills().find(client_id)->second.will;
-  if (!is_user_gone(step.context, will.user_name)) return false;
+  if (!is_user_gone(step.context, will.user_name) && !is_device_revoked(step.context, will))
+    return false;
   discard_will(step, client_id);
   return true;
 }

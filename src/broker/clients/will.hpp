@@ -20,8 +20,10 @@ void set_will(Step& step, Connection& connection, const mqtt::Will& will);
 void schedule_will(Step& step, std::string_view client_id, Instant at);
 // Discards the client's stored will, which must exist, and counts it as not authorized.
 void discard_will(Step& step, std::string_view client_id);
-// Discards the client's stored will, which must exist, if its user has been removed. Returns
-// whether it did.
+// Returns whether the will was set with a certificate or pre-shared key that is now revoked.
+bool is_device_revoked(const BrokerContext& context, const WillSet& will);
+// Discards the client's stored will, which must exist, if its user has been removed or its device
+// revoked. Returns whether it did.
 bool discard_revoked_will(Step& step, std::string_view client_id);
 // Removes the client's stored will, which must exist, and routes it if the access rules allow.
 void publish_will(Step& step, std::string_view client_id);

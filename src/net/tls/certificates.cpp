@@ -66,6 +66,16 @@ bool Certificates::accepts(std::uint16_t listener, const TransportLogin& login) 
   return !has_tls || contexts_[index]->trust().still_accepts(login);
 }
 
+bool Certificates::accepts_receipt(std::string_view receipt) const {
+  bool is_checked = false;
+  for (std::size_t i = 0; i + (has_admin_ ? 1 : 0) < contexts_.size(); ++i) {
+    if (!contexts_[i] || !contexts_[i]->trust().checks_kind_of(receipt)) continue;
+    if (contexts_[i]->trust().accepts_receipt(receipt)) return true;
+    is_checked = true;
+  }
+  return !is_checked;
+}
+
 std::vector<std::string> Certificates::warnings() const {
   std::vector<std::string> warnings;
   for (const auto& context : contexts_)

@@ -33,6 +33,9 @@ class Certificates {
   [[nodiscard]] std::shared_ptr<SSL_CTX> admin() const;
   // Returns whether the current files of the listener with this number still accept the login.
   [[nodiscard]] bool accepts(std::uint16_t listener, const TransportLogin& login) const;
+  // Returns false if listeners check this kind of TransportLogin::receipt, and all refuse this one.
+  // A receipt names no listener, because it outlives changes of their ports and order.
+  [[nodiscard]] bool accepts_receipt(std::string_view receipt) const;
   [[nodiscard]] bool any() const { return keys_ != nullptr; }
   [[nodiscard]] std::vector<std::string> warnings() const;
   [[nodiscard]] std::vector<Json> rows() const;

@@ -2,6 +2,7 @@
 
 #include "access/digest.hpp"
 #include "base/c_ptr.hpp"
+#include "base/text.hpp"
 #include "config/tls/expiry.hpp"
 #include "net/tls/certificate_user.hpp"
 
@@ -12,6 +13,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 namespace tandemq {
 namespace {
@@ -19,6 +21,8 @@ namespace {
 constexpr std::size_t kKnownIssuersMax = 1'000;
 constexpr std::size_t kNotedIssuersMax = 100;
 constexpr int kAuthoritiesMax = 10;  // Ends the search in a circular chain.
+constexpr std::string_view kPskReceipt = "psk ";
+constexpr std::size_t kKeyHashBytes = 12;
 
 std::atomic<std::uint64_t> next_trust_number{1};
 
@@ -38,6 +42,12 @@ ChainCheck begin_chain_check(X509_STORE* store, X509* certificate, STACK_OF(X509
   return check;
 }
 
+// Only a decision revokes a login, so a repeated check ignores expiry and missing lists.
+void ignore_time_and_lists(X509_STORE_CTX* check) {
+  X509_VERIFY_PARAM_clear_flags(X509_STORE_CTX_get0_param(check), X509_V_FLAG_CRL_CHECK);
+  X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
+}
+
 // Returns the certificate's issuer from the listener's CA file, or null.
 HeldCertificate stored_issuer(X509_STORE_CTX* check, X509* certificate) {
   X509* issuer = nullptr;
@@ -55,12 +65,54 @@ bool is_list_of(X509_CRL* list, const X509* authority) {
          X509_CRL_verify(list, X509_get0_pubkey(authority)) == 1;
 }
 
+std::vector<X509_CRL*> lists_signed_by(std::vector<X509_CRL*> lists, const X509* authority) {
+  std::erase_if(lists, [authority](X509_CRL* list) { return !is_list_of(list, authority); });
+  return lists;
+}
+
 // Returns the element of `certificates`, which may be null, that equals `wanted`; or else null.
 X509* find_certificate(const STACK_OF(X509) * certificates, const X509* wanted) {
   for (int i = 0; i < sk_X509_num(certificates); ++i)
     if (X509* const found = sk_X509_value(certificates, i); X509_cmp(found, wanted) == 0)
       return found;
   return nullptr;
+}
+
+std::string_view asn1_bytes(const ASN1_STRING* value) {
+  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(value)),
+          static_cast<std::size_t>(ASN1_STRING_length(value))};
+}
+
+std::string public_key_hash(const X509* certificate) {
+  const std::string digest = sha256(asn1_bytes(X509_get0_pubkey_bitstr(certificate)));
+  return encode_hex(digest.substr(0, kKeyHashBytes));
+}
+
+std::string issuer_hash(const X509_NAME* name) {
+  return format_hex(X509_NAME_hash_ex(name, nullptr, nullptr, nullptr), 8);
+}
+
+std::string receipt_word(const X509* certificate) {
+  return public_key_hash(certificate) + ':' + issuer_hash(X509_get_issuer_name(certificate)) + ':' +
+         encode_hex(asn1_bytes(X509_get0_serialNumber(certificate)));
+}
+
+std::string psk_receipt(const std::string& identity, std::string_view digest) {
+  return std::string(kPskReceipt) + encode_hex(digest.substr(0, kKeyHashBytes)) + ' ' + identity;
+}
+
+// Returns whether one of the lists revokes the certificate that a receipt_word() describes.
+bool lists_receipt_word(const std::vector<X509_CRL*>& lists, std::string_view word) {
+  const std::vector<std::string_view> fields = split(word, ':');
+  if (fields.size() != 3) return false;
+  const std::string bytes = decode_hex(fields[2]).value_or("");
+  const CPtr<ASN1_INTEGER, ASN1_INTEGER_free> serial(ASN1_INTEGER_new());
+  if (!serial || ASN1_STRING_set(serial.get(), bytes.data(), static_cast<int>(bytes.size())) != 1)
+    return true;
+  return std::ranges::any_of(lists, [&](X509_CRL* list) {
+    return X509_CRL_get0_by_serial(list, nullptr, serial.get()) == 1 &&
+           issuer_hash(X509_CRL_get_issuer(list)) == fields[1];
+  });
 }
 
 }  // namespace
@@ -79,11 +131,15 @@ ClientTrust::ClientTrust(const ListenerContext& files)
       store_(SSL_CTX_get_cert_store(files.context.get())),
       number_(next_trust_number++) {
   const STACK_OF(X509_OBJECT)* const objects = X509_STORE_get0_objects(store_);
-  for (int i = 0; i < sk_X509_OBJECT_num(objects); ++i)
-    if (X509_CRL* const list = X509_OBJECT_get0_X509_CRL(sk_X509_OBJECT_value(objects, i))) {
+  for (int i = 0; i < sk_X509_OBJECT_num(objects); ++i) {
+    const X509_OBJECT* const object = sk_X509_OBJECT_value(objects, i);
+    if (X509* const stored = X509_OBJECT_get0_X509(object)) {
+      anchors_.emplace(public_key_hash(stored), Anchor{stored});
+    } else if (X509_CRL* const list = X509_OBJECT_get0_X509_CRL(object)) {
       sk_X509_REVOKED_sort(X509_CRL_get_REVOKED(list));  // Otherwise the core thread would.
       lists_.push_back(list);
     }
+  }
   const auto callback = [](X509_STORE_CTX* check, void* self) {
     return static_cast<const ClientTrust*>(self)->verify(check) ? 1 : 0;
   };
@@ -101,11 +157,11 @@ bool ClientTrust::verify(X509_STORE_CTX* check) const {
 
 // X509_V_FLAG_CRL_CHECK_ALL would demand a list from every root. The search continues in the CA
 // file, because the verified chain may end at an intermediate CA.
-bool ClientTrust::has_revoked_authority(X509_STORE_CTX* check) const {
+bool ClientTrust::has_revoked_authority(X509_STORE_CTX* check, int first) const {
   const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(check);
   std::vector<HeldCertificate> stored;
-  X509* authority = sk_X509_value(chain, 1);
-  for (int i = 2; authority != nullptr && i < sk_X509_num(chain) + kAuthoritiesMax; ++i) {
+  X509* authority = sk_X509_value(chain, first);
+  for (int i = first + 1; authority != nullptr && i < sk_X509_num(chain) + kAuthoritiesMax; ++i) {
     if (X509_self_signed(authority, 0) == 1) break;
     X509* const issuer = i < sk_X509_num(chain)
                              ? sk_X509_value(chain, i)
@@ -139,6 +195,7 @@ boost::intrusive_ptr<TransportLogin> ClientTrust::login_of(
   if (identity) {
     proof->identity = *identity;
     proof->digest = key_digest(*identity);
+    proof->receipt = psk_receipt(*identity, proof->digest);
     return proof;
   }
   proof->sent.reset(sk_X509_new_null(), free_certificates);
@@ -148,11 +205,14 @@ boost::intrusive_ptr<TransportLogin> ClientTrust::login_of(
       proof->lifetime = lifetime;
   };
   keep(certificate);
+  proof->receipt = receipt_word(certificate);
   std::string authorities;
   const STACK_OF(X509)* const chain = SSL_get0_verified_chain(connection);
   for (int i = 1; i < sk_X509_num(chain); ++i) {
     const X509* const authority = sk_X509_value(chain, i);
     X509* const sent = find_certificate(SSL_get_peer_cert_chain(connection), authority);
+    const bool follows_sent = sk_X509_num(proof->sent.get()) == i;
+    if (follows_sent) proof->receipt += ' ' + receipt_word(authority);
     if (sent != nullptr) keep(sent);
     authorities += user_of(authority, UserFrom::fingerprint) + (sent != nullptr ? "+" : "-");
   }
@@ -161,6 +221,7 @@ boost::intrusive_ptr<TransportLogin> ClientTrust::login_of(
     const HeldCertificate issuer =
         chain == nullptr ? stored_issuer(check.get(), certificate) : nullptr;
     authorities = user_of(issuer ? issuer.get() : certificate, UserFrom::fingerprint);
+    if (issuer) proof->receipt += ' ' + receipt_word(issuer.get());
   }
   proof->digest = sha256(authorities);
   return proof;
@@ -170,16 +231,14 @@ std::optional<ClientTrust::Lists> ClientTrust::lists_of_issuer(const Proof& proo
   X509* const certificate = sk_X509_value(proof.sent.get(), 0);
   const ChainCheck check = begin_chain_check(store_, certificate, proof.sent.get());
   if (!check) return std::nullopt;
-  X509_VERIFY_PARAM_clear_flags(X509_STORE_CTX_get0_param(check.get()), X509_V_FLAG_CRL_CHECK);
-  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
+  ignore_time_and_lists(check.get());
   if (!verify(check.get())) return std::nullopt;
   const X509* const issuer = sk_X509_value(X509_STORE_CTX_get0_chain(check.get()), 1);
   if (issuer == nullptr) {  // The CA file has the certificate itself, which says nothing of its CA.
     const bool is_own_digest = proof.digest == sha256(user_of(certificate, UserFrom::fingerprint));
     return is_own_digest ? std::optional(lists_) : std::nullopt;
   }
-  Lists lists = lists_;
-  std::erase_if(lists, [issuer](X509_CRL* list) { return !is_list_of(list, issuer); });
+  Lists lists = lists_signed_by(lists_, issuer);
   note_list_start(issuer, lists);
   return lists;
 }
@@ -206,6 +265,43 @@ bool ClientTrust::still_accepts(const TransportLogin& login) const {
   return known->second && std::ranges::none_of(*known->second, [certificate](X509_CRL* list) {
            return lists_certificate(list, certificate);
          });
+}
+
+const ClientTrust::Lists* ClientTrust::lists_of_anchor(std::string_view key) const {
+  for (auto [next, end] = anchors_.equal_range(key); next != end; ++next) {
+    Anchor& anchor = next->second;
+    if (!anchor.is_checked) {
+      const ChainCheck check = begin_chain_check(store_, anchor.certificate, nullptr);
+      if (!check) continue;
+      anchor.is_checked = true;
+      ignore_time_and_lists(check.get());
+      X509_VERIFY_PARAM_set_purpose(X509_STORE_CTX_get0_param(check.get()), X509_PURPOSE_ANY);
+      if (X509_verify_cert(check.get()) == 1 && !has_revoked_authority(check.get(), 0))
+        anchor.lists = lists_signed_by(lists_, anchor.certificate);
+      ERR_clear_error();
+    }
+    if (anchor.lists) return &*anchor.lists;
+  }
+  return nullptr;
+}
+
+bool ClientTrust::checks_kind_of(std::string_view receipt) const {
+  return receipt.starts_with(kPskReceipt) ? !files_.psk.empty() : !anchors_.empty();
+}
+
+bool ClientTrust::accepts_receipt(std::string_view receipt) const {
+  if (receipt.starts_with(kPskReceipt)) {
+    const std::string identity(receipt.substr(receipt.find(' ', kPskReceipt.size()) + 1));
+    return receipt == psk_receipt(identity, key_digest(identity));
+  }
+  std::string_view issued;  // The word of the certificate that the current one has signed.
+  for (const std::string_view word : split(receipt, ' ')) {
+    const Lists* const own_lists = lists_of_anchor(word.substr(0, word.find(':')));
+    if (lists_receipt_word(own_lists != nullptr ? *own_lists : lists_, issued)) return false;
+    if (own_lists != nullptr) return true;
+    issued = word;
+  }
+  return false;
 }
 
 }  // namespace tandemq

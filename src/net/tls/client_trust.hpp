@@ -1,6 +1,11 @@
 // ClientTrust decides whether a listener's CAs, revocation lists and pre-shared keys admit a
 // client: in a handshake, for a session ticket, and again for an open connection after the files
-// have changed. Owned by a TlsContext; any thread, except for still_accepts().
+// have changed. Owned by a TlsContext; any thread, except where a method says otherwise.
+//
+// A TransportLogin::receipt is stored, so its format is fixed. For a pre-shared key it is
+// "psk KEY IDENTITY". Otherwise it has a word "KEY:ISSUER:SERIAL" for each certificate of the
+// chain, up to the first that the client has not sent. KEY and ISSUER are hashes; all are
+// hexadecimal.
 #pragma once
 
 #include "broker/clients/transport_login.hpp"
@@ -10,6 +15,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <openssl/types.h>
@@ -33,6 +39,10 @@ class ClientTrust {
   // Only a decision revokes it: an expired file or a missing revocation list does not. Checks
   // signatures once per chain of CAs, not once per client. Core thread.
   [[nodiscard]] bool still_accepts(const TransportLogin& login) const;
+  // Returns whether the listener has pre-shared keys or CAs, whichever the receipt needs.
+  [[nodiscard]] bool checks_kind_of(std::string_view receipt) const;
+  // Decides as still_accepts() does, for a login of which only the receipt is left. Core thread.
+  [[nodiscard]] bool accepts_receipt(std::string_view receipt) const;
   // Returns the CAs that still_accepts() has met, by name, each with the start of its first
   // revocation list, or Instant::never() if the listener's lists lack it. Core thread.
   [[nodiscard]] const std::map<std::string, Instant>& list_starts() const { return list_starts_; }
@@ -40,9 +50,18 @@ class ClientTrust {
  private:
   struct Proof;
   using Lists = std::vector<X509_CRL*>;
+  struct Anchor {  // A certificate of the CA file.
+    X509* certificate = nullptr;
+    bool is_checked = false;
+    std::optional<Lists> lists{};  // Set if the check has found the certificate trusted.
+  };
 
   [[nodiscard]] bool verify(X509_STORE_CTX* check) const;
-  [[nodiscard]] bool has_revoked_authority(X509_STORE_CTX* check) const;
+  // Checks the chain's certificates from position `first` on.
+  [[nodiscard]] bool has_revoked_authority(X509_STORE_CTX* check, int first = 1) const;
+  // Returns the revocation lists of the trusted certificate in the CA file that has this key hash,
+  // or null if there is no such certificate.
+  [[nodiscard]] const Lists* lists_of_anchor(std::string_view key) const;
   // Returns the revocation lists of the client's CA, or nothing if that CA is not trusted.
   [[nodiscard]] std::optional<Lists> lists_of_issuer(const Proof& proof) const;
   void note_list_start(const X509* issuer, const Lists& lists) const;
@@ -56,6 +75,7 @@ class ClientTrust {
   // The results of lists_of_issuer(), by Proof::digest.
   mutable std::map<std::string, std::optional<Lists>> issuers_;
   mutable std::map<std::string, Instant> list_starts_;
+  mutable std::multimap<std::string, Anchor, std::less<>> anchors_;  // By the hash of their key.
 };
 
 }  // namespace tandemq

@@ -9,7 +9,9 @@ from support import wire
 from support.client import Client
 from support.ctl import ctl_of
 from support.ports import free_port
+from support.profile import OPEN
 from support.revocations import REVOKED, TlsLogins, accepted_logins, logged_in
+from support.sessions import await_away
 from support.wait import wait_until
 
 
@@ -19,11 +21,22 @@ def tls(tmp_path_factory):
 
 
 @pytest.fixture
-def ctl(daemon, tls, tmp_path):
+def listeners(tls, tmp_path):
     tls.session = None  # Each daemon has its own ticket keys.
     for name, text in tls.files.items():
         (tmp_path / name).write_text(text)
-    return ctl_of(daemon(*(f"--listener={url}" for url in tls.listeners("127.0.0.1", tmp_path))))
+    return [f"--listener={url}" for url in tls.listeners("127.0.0.1", tmp_path)]
+
+
+@pytest.fixture
+def ctl(daemon, listeners):
+    return ctl_of(daemon(*listeners))
+
+
+@pytest.fixture
+def node(daemon, listeners):
+    """A broker without access rules, whose wills do not wait after a start."""
+    return daemon(*listeners, OPEN, "--mqtt.will_grace_s=0")
 
 
 def test_an_edit_ends_exactly_the_logins_that_it_revokes(ctl, tls, tmp_path):
@@ -43,6 +56,54 @@ def test_an_edit_ends_exactly_the_logins_that_it_revokes(ctl, tls, tmp_path):
             assert not accepted_logins({login: logins[login] for login in revoked}), change
             (tmp_path / name).write_text(tls.files[name])
             assert "disconnected" not in ctl.text("tls", "reload")
+
+
+def leave_delayed_wills(node, logins, topic):
+    for name, log_in in logins.items():
+        will = wire.Will(f"{topic}/{name}", retain=True, props={"will_delay": 3600})
+        with log_in(client_id=name, will=will, props={"session_expiry": 3600}):
+            pass
+        await_away(node, name)
+
+
+def published_wills(node, logins, topic):
+    """Ends the sessions, so that their wills are due. Returns the logins whose will has come."""
+    for name in logins:
+        node.ask("sessions delete", client=name)
+    rows = node.ask_rows("retained list", filter=f"{topic}/#")
+    return {row["topic"].split("/")[1] for row in rows if "topic" in row}
+
+
+@pytest.mark.once
+@pytest.mark.parametrize("way", ["reload", "start"])
+def test_an_edit_discards_exactly_the_delayed_wills_that_it_revokes(node, tls, tmp_path, way):
+    ctl, logins = ctl_of(node), tls.logins()
+    for change, (name, text, revoked) in tls.edits.items():
+        tls.session = None
+        leave_delayed_wills(node, logins, change)
+        (tmp_path / name).write_text(text)
+        if way == "reload":
+            ctl.text("tls", "reload")
+        else:
+            node.stop()
+            node.start()
+        assert published_wills(node, logins, change) == logins.keys() - revoked, change
+        (tmp_path / name).write_text(tls.files[name])
+        ctl.text("tls", "reload")
+
+
+@pytest.mark.once
+def test_a_delayed_will_survives_other_trust_in_its_ca_and_a_rotation(node, tls, tmp_path):
+    ctl = ctl_of(node)
+    logins = {name: tls.logins()[name] for name in ("stored CA", "other CA")}
+    for keeps, expected in (("false", {"stored CA"}), ("true", logins.keys())):
+        ctl.text("config", "set", "auth.keep_connections", keeps)
+        leave_delayed_wills(node, logins, keeps)
+        (tmp_path / "ca").write_text(authorities_of(tls)[1])
+        ctl.text("config", "reload", "--force")
+        assert published_wills(node, logins, keeps) == expected
+        (tmp_path / "ca").write_text(tls.files["ca"])
+        ctl.text("config", "reload", "--force")
 
 
 def test_a_rotation_keeps_connections_but_no_login_in_progress(ctl, tls, tmp_path):

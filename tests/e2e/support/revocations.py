@@ -35,10 +35,10 @@ class PskClient(Client):
         self.process.wait()
 
 
-def logged_in(client, **options):
+def logged_in(client, client_id=None, **options):
     """Returns the client after its login, or closes it and returns None if it is refused."""
     try:
-        client.send(wire.connect(unique("device"), login=None, **options))
+        client.send(wire.connect(client_id or unique("device"), login=None, **options))
         if (connack := client.receive()) and connack.reason == 0:
             return client
     except (ssl.SSLError, ConnectionError):
@@ -115,24 +115,24 @@ class TlsLogins:
     def handshake(self, name, session=None):
         return TlsClient(self.ports[0], self.contexts[name], address=self.host, session=session)
 
-    def _resumed(self):
+    def _resumed(self, **options):
         if not self.session:
             with logged_in(self.handshake("cert")) as first:
                 self.session = first.session()
-        client = logged_in(self.handshake("cert", self.session))
+        client = logged_in(self.handshake("cert", self.session), **options)
         assert not client or client.resumed
         return client
 
     def logins(self):
-        """Returns a function for each login, whose result is that of logged_in()."""
+        """Returns a function for each login, whose options and result are those of logged_in()."""
         def with_key(*key):
-            return lambda: logged_in(PskClient(self.host, self.ports[2], *key))
+            return lambda **options: logged_in(PskClient(self.host, self.ports[2], *key), **options)
 
-        return {**{name: lambda name=name: logged_in(self.handshake(name))
+        return {**{name: lambda name=name, **options: logged_in(self.handshake(name), **options)
                    for name in self.contexts},
                 "resumed": self._resumed,
-                "wss": lambda: logged_in(
-                    WsClient(self.ports[1], tls=self.contexts["cert"], host=self.host)),
+                "wss": lambda **options: logged_in(
+                    WsClient(self.ports[1], tls=self.contexts["cert"], host=self.host), **options),
                 "psk": with_key("pump", PUMP_KEY, "-tls1_3"),
                 "psk 1.2": with_key("pump", PUMP_KEY, "-tls1_2"),
                 "other psk": with_key("valve", VALVE_KEY, "-tls1_3")}
