@@ -255,7 +255,7 @@ struct Report {
     visits,    // Only earlier versions send this kind and the next, which are ignored.
     samples,
     console,   // The used login codes and the logouts; see admin/console_service.hpp.
-    findings,  // See admin/monitoring/findings.hpp.
+    machine,   // See node/machine_watch.hpp.
     backups,   // The state of the scheduled backups.
     crash,     // See node/crash_record.hpp.
     diverged,  // See admin/diverged_service.hpp.

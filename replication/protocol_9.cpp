@@ -115,7 +115,7 @@ void Protocol9::write_report(Writer& writer, const Report& report) {
     writer.u8(kConsole9), writer.varint_bytes(report.bytes), writer.u64(0), writer.varint(0);
   } else if (kind == console) {
     writer.u8(kConsole9), writer.varint_bytes(""), writer.bytes(report.bytes);
-  } else if (kind == findings) {
+  } else if (kind == machine) {
     writer.u8(kFindings9), writer.varint_bytes(report.bytes);
   } else if (kind == backups) {
     backups_ = report.bytes;
@@ -139,7 +139,7 @@ Result<std::vector<Frame>> Protocol9::read(ByteView bytes) {
     add(Report::Kind::samples, reader.varint_bytes());
     if (const ByteView rest = reader.remaining(); frames.empty()) add(Report::Kind::console, rest);
   } else if (kind == kFindings9) {
-    add(Report::Kind::findings, reader.varint_bytes());
+    add(Report::Kind::machine, reader.varint_bytes());
   } else {
     auto frame = read_frame(bytes);
     if (!frame) return tl::unexpected(frame.error());

@@ -296,13 +296,10 @@ std::vector<Report> ConsoleService::reports() const {
   writer.varint(used.size());
   for (const std::uint64_t number : used) writer.varint(number);
   return {{Report::Kind::console, bytes},
-          {Report::Kind::findings, findings_.own_report()},
           {Report::Kind::networks, logins_ ? logins_->known_networks() : ""}};
 }
 
 void ConsoleService::on_peer_report(const Report& theirs) {
-  if (theirs.kind == Report::Kind::findings && !theirs.bytes.empty())
-    findings_.set_peer_report(theirs.bytes);
   if (theirs.kind == Report::Kind::networks && logins_) {
     logins_->add_known_networks(theirs.bytes, accounts(), clock_.wall());
     share_networks();
@@ -321,17 +318,6 @@ void ConsoleService::on_peer_report(const Report& theirs) {
   if (has_news) save_in_background();
   // A peer's fast clock must not end future sessions. They end even if the write fails.
   static_cast<void>(end_sessions(Instant{std::min(ended_ms, now.ms)}));
-}
-
-std::vector<Json> ConsoleService::findings() const {
-  return findings_.rows(config_.node_id, !config_.replication.peer.empty());
-}
-
-Result<Json> ConsoleService::store_findings(const Json& arguments) {
-  auto taken = findings_.store(config_.node_id, text_of(arguments, "findings"), clock_.now());
-  if (!taken) return tl::unexpected(taken.error());
-  changed_();
-  return Json{{"node", config_.node_id}};
 }
 
 // Returns the console's base URL. For a wildcard address it uses the virtual IP, which follows the

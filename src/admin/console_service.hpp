@@ -2,13 +2,12 @@
 // console`, and checks codes, passwords and tokens for the HTTP server. The accounts come straight
 // from the State, so a revocation is in effect as soon as this node has its record. The signing key
 // is not in the log, which a follower has: it derives from the pair's secret or, without a peer,
-// from the file data.dir/console. That file also records which sessions have ended. The service
-// also holds the doctor's findings. Owned by AdminService; core thread.
+// from the file data.dir/console. That file also records which sessions have ended.
+// Owned by AdminService; core thread.
 #pragma once
 
 #include "access/console_logins.hpp"
 #include "admin/http/console_callbacks.hpp"
-#include "admin/monitoring/findings.hpp"
 #include "admin/password_checker.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
@@ -50,16 +49,11 @@ class ConsoleService {
   [[nodiscard]] PasswordChecker& passwords() { return passwords_; }  // Any thread.
   // Runs `tandemqctl console`: returns a login link, or ends all sessions.
   Result<Json> execute(const Json& arguments);
-  // Returns the reports for the peer: the findings, and the time at which all sessions were last
+  // Returns the reports for the peer: the time at which all sessions were last
   // ended, with the used login codes and the logouts that have not expired.
   [[nodiscard]] std::vector<Report> reports() const;
   // Applies one of the peer's reports(), and ignores other kinds.
   void on_peer_report(const Report& theirs);
-  // Returns the latest doctor results of both nodes, as the rows of `tandemqctl findings`.
-  [[nodiscard]] std::vector<Json> findings() const;
-  // Runs `findings store`: keeps this node's doctor results, has them sent to the peer, and returns
-  // the node's id as a record. Fails if they are malformed or too large.
-  Result<Json> store_findings(const Json& arguments);
 
  private:
   Result<void> end_sessions(Instant until);
@@ -96,7 +90,6 @@ class ConsoleService {
   std::optional<ConsoleLogins> logins_;
   std::string shared_networks_;  // The last text that share_networks() has seen.
   std::uint16_t port_ = 0;
-  Findings findings_;
   std::optional<Accounts> accounts_;
   std::uint64_t accounts_stamp_ = 0;  // The configuration that `accounts_` is from; see stamp_of().
   std::vector<std::string> cookies_;

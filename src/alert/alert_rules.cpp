@@ -12,14 +12,6 @@ namespace {
 
 using Standing = AlertFacts::Standing;
 
-// The problems that a node observes on its own machine, in either role.
-constexpr std::array kMachineProblems = {
-    ProblemKind::disk_full,       ProblemKind::store_damaged,  ProblemKind::disk_stalled,
-    ProblemKind::kubernetes_api,  ProblemKind::relay_failed,   ProblemKind::resyncing,
-    ProblemKind::archive_stalled, ProblemKind::no_backup,      ProblemKind::config_refused,
-    ProblemKind::alert_failed,    ProblemKind::duplicate_node, ProblemKind::unclean_start,
-    ProblemKind::set_aside,       ProblemKind::deleted_user,   ProblemKind::audit_failed,
-    ProblemKind::timeline_failed};
 // The problems that stop the service or endanger the data.
 constexpr std::array kUrgentProblems = {
     ProblemKind::disk_full,           ProblemKind::store_damaged,     ProblemKind::disk_stalled,
@@ -29,18 +21,29 @@ constexpr std::array kUrgentProblems = {
     ProblemKind::tls_file_expired};
 constexpr std::size_t kClientsNamed = 5;
 
-bool is_about_machine(ProblemKind kind) {
-  return std::ranges::count(kMachineProblems, kind) > 0;
-}
-
 bool is_urgent_problem(ProblemKind kind) {
   return std::ranges::count(kUrgentProblems, kind) > 0;
+}
+
+// Returns the loss that a problem warns of, or ProblemKind::count if it is no such warning.
+ProblemKind loss_after(ProblemKind kind) {
+  if (kind == ProblemKind::queue_near_limit) return ProblemKind::queue_full;
+  return kind == ProblemKind::disk_filling ? ProblemKind::disk_full : ProblemKind::count;
+}
+
+// Returns how long a problem must last before it is an alert.
+Milliseconds alert_delay(ProblemKind kind, const AlertConfig& config) {
+  if (loss_after(kind) != ProblemKind::count) return 0ms;
+  // With the default delay, a second run of the doctor confirms the warning first.
+  if (kind == ProblemKind::doctor) return 3 * config.delay;
+  if (!is_urgent_problem(kind) && kind != ProblemKind::queue_full) return config.delay;
+  return std::min<Milliseconds>(config.delay, AlertRules::kUrgentDelay);
 }
 
 // Returns whether a single device, or a stranger on the network, can cause the problem.
 bool is_about_client(ProblemKind kind) {
   if (kind == ProblemKind::sparkplug_host_absent) return false;
-  return (kind >= ProblemKind::shared_client_id && kind <= ProblemKind::queue_near_limit) ||
+  return (kind >= ProblemKind::shared_client_id && kind <= ProblemKind::orphaned_session) ||
          kind == ProblemKind::loop || kind == ProblemKind::untrusted_bridge ||
          kind == ProblemKind::filter_mismatch;
 }
@@ -95,7 +98,13 @@ std::optional<AlertMessage> AlertRules::poll(const AlertConfig& config, const Al
   // The process may end soon, and the next primary assumes that the alerts have been sent.
   if (std::exchange(led_, leads) && !leads) is_urgent_ = true;
   if (next_.alerts.empty()) is_urgent_ = false;
-  const Instant due_at = is_urgent_ ? next_at_ - (kUrgentBurst - 1) * kInterval : next_at_;
+  // A warning of a loss may be early too, but leaves a message of the burst for a failover.
+  const bool warns_of_loss = std::ranges::any_of(next_.alerts, [](const Alert& one) {
+    return one.event == Alert::Event::problem &&
+           loss_after(problem_kind_of(one.kind)) != ProblemKind::count;
+  });
+  const int burst = is_urgent_ ? kUrgentBurst : warns_of_loss ? kUrgentBurst - 1 : 1;
+  const Instant due_at = next_at_ - (burst - 1) * kInterval;
   if (next_.alerts.empty() || facts.steady < due_at) return std::nullopt;
   next_at_ = std::max(next_at_, facts.steady) + kInterval;
   is_urgent_ = false;
@@ -139,8 +148,7 @@ void AlertRules::watch_pair(const AlertFacts& facts) {
 void AlertRules::find_present(const AlertConfig& config, const AlertFacts& facts,
                               const std::vector<Problem>& open, Present& present) const {
   const ProblemKind kind = open.front().kind;
-  const Milliseconds delay =
-      is_urgent_problem(kind) ? std::min<Milliseconds>(config.delay, kUrgentDelay) : config.delay;
+  const Milliseconds delay = alert_delay(kind, config);
   // Without a primary, a standby's copy ages although nobody announces it.
   const bool may_begin = is_about_machine(kind) || facts.standing == Standing::leads ||
                          facts.standing == Standing::follows;
@@ -183,7 +191,9 @@ void AlertRules::watch_problems(const AlertConfig& config, const AlertFacts& fac
     const ProblemKind kind = entry->first.first;
     Announced& one = entry->second;
     const bool was_gone = !one.gone_at.is_never();
-    const bool is_gone = !present.contains(entry->first);
+    const bool has_come_true = loss_after(kind) != ProblemKind::count &&
+                               problems.is_open(loss_after(kind), entry->first.second);
+    const bool is_gone = !present.contains(entry->first) && !has_come_true;
     one.gone_at = is_gone ? std::min(one.gone_at, facts.steady) : Instant::never();
     const bool is_ours = leads || is_about_machine(kind);
     if (!is_gone || (is_ours && facts.steady - one.gone_at < quiet)) {

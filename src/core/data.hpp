@@ -13,6 +13,7 @@
 #include "store/store.hpp"
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -32,6 +33,8 @@ struct Data {
   std::unique_ptr<const LogRescue> rescue{};
   // A switchover has ended the Node, and `state` is exactly the result of the log up to `position`.
   bool is_reusable = false;
+  // The warnings of the last `tandemqctl doctor`, by check. They are not stored.
+  std::map<std::string, std::string> doctor_warnings{};
 };
 
 // Preserves the damaged store in a new directory of data.dir/quarantine, which only an operator

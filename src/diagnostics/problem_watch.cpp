@@ -59,10 +59,7 @@ std::string limit_text(const BrokerContext& context, Limit limit) {
 
 void check_limit_hits(BrokerContext& context, Instant now) {
   for (const LimitHits::Hit& hit : context.telemetry.limit_hits.take_recent()) {
-    const LimitEffect effect = effect_of(hit.limit);
-    const bool slows = effect == LimitEffect::pauses_publisher;
-    // The other effects are reported where they happen, with more details (problem_notes.cpp).
-    if (!slows && effect != LimitEffect::refuses_request) continue;
+    const bool slows = effect_of(hit.limit) == LimitEffect::pauses_publisher;
     const std::string text = limit_text(context, hit.limit);
     context.telemetry.notes.problems.record({slows ? ProblemKind::rate_limited : ProblemKind::limit,
                                              hit.subject,
@@ -76,7 +73,7 @@ void check_limit_hits(BrokerContext& context, Instant now) {
 
 // Warns before limits.max_connections is reached.
 void check_connection_count(BrokerContext& context, Instant now) {
-  constexpr std::uint64_t kManyPercent = 85;  // As in the doctor and the alerts.
+  constexpr std::uint64_t kManyPercent = 85;  // As in the Prometheus rules.
   const std::uint64_t used = context.clients.admission.clients();
   const std::uint64_t most = context.policy.limits.of(0).max_connections;
   if (most == 0 || used * 100 < most * kManyPercent) return;
@@ -89,6 +86,40 @@ void check_connection_count(BrokerContext& context, Instant now) {
                                            possible,
                                            0},
                                           now);
+}
+
+// Reports a shortage of memory, or of processors for password checks.
+void check_load(BrokerContext& context, Instant now) {
+  constexpr Milliseconds kLongLoginWait = 1s;
+  constexpr std::uint64_t kSubscriptionShare = 5;
+  const auto record = [&](ProblemKind kind, std::string_view detail) {
+    context.telemetry.notes.problems.record(
+        {kind, context.policy.config.node_id, {}, detail, {}, 0}, now);
+  };
+  const MemoryPressure& memory = context.backpressure.memory;
+  if (memory.holds_publishers())
+    record(ProblemKind::memory_pressure, memory.refuses_connections()
+                                             ? "it refuses new clients"
+                                             : "it pauses the clients that publish most");
+  const std::uint64_t subscribed = context.state.subscription_bytes();
+  if (memory.max_bytes() > 0 && subscribed > memory.max_bytes() / kSubscriptionShare)
+    record(ProblemKind::subscription_memory, format_bytes(subscribed));
+  if (const Milliseconds wait = context.logins.longest_wait(now); wait >= kLongLoginWait)
+    record(ProblemKind::slow_logins, format_duration(wait));
+}
+
+// Returns the queues that will soon be full, and then the others that have reached 80 %.
+std::vector<SessionId> endangered_queues(const QueueLevels& levels) {
+  std::vector<SessionId> all;
+  for (const SessionId id : levels.soon_full()) {
+    if (all.size() == kSessionsMax) break;
+    all.push_back(id);
+  }
+  for (const SessionId id : levels.filling()) {
+    if (all.size() == 2 * kSessionsMax) break;
+    if (!levels.soon_full().contains(id)) all.push_back(id);
+  }
+  return all;
 }
 
 // Problems with a queue are over when its session has ended, or when it has had room for a while.
@@ -221,6 +252,8 @@ std::vector<std::string> full_receivers(const BrokerContext& context, std::strin
 std::size_t ProblemWatch::poll(BrokerContext& context, Instant now) {
   check_limit_hits(context, now);
   check_connection_count(context, now);
+  check_load(context, now);
+  context.telemetry.queue_levels.poll(context, now);
   BlockedPublishers blocked;
   std::size_t work = check_drops(context, blocked, now);
   work += check_queues(context, blocked, now);
@@ -262,23 +295,25 @@ std::size_t ProblemWatch::check_queues(BrokerContext& context, BlockedPublishers
     record_blocked_publisher(context, blocked, publisher->client_id, blocked_topic(*publisher),
                              budget, now);
   }
-  std::size_t count = 0;
-  for (const SessionId id : context.telemetry.queue_levels.filling()) {
-    if (++count > kQueuesMax) break;
-    const QueueReport report = inspect_queue(context, *context.state.session(id), now);
+  std::map<ProblemKind, std::size_t> counts;  // Full queues must not hide those that are filling.
+  for (const SessionId id : endangered_queues(context.telemetry.queue_levels)) {
+    const Session& session = *context.state.session(id);
+    const bool full = queue_percent(context, session) >= QueueReport::kFullPercent;
+    const ProblemKind kind = full ? ProblemKind::queue_full : ProblemKind::queue_near_limit;
+    if (++counts[kind] > kQueuesMax) continue;
+    const QueueReport report = inspect_queue(context, session, now);
     std::string text = report.away_since.is_never()
                            ? "connected, but too slow"
                            : "away for " + format_duration_roughly(now - report.away_since);
     text += fmt::format(", {} messages wait", report.messages);
-    if (report.percent < QueueReport::kFullPercent) text += fmt::format(" ({} %)", report.percent);
+    if (!full) text += fmt::format(" ({} %)", report.percent);
+    if (report.full_in > 0ms) text += ", " + describe_time_left(report.full_in);
     const std::string harm = describe_publishers(blocked[id]);
-    const bool full = report.percent >= QueueReport::kFullPercent;
     if (full) text += harm.empty() ? std::string(loss_of(report)) : harm;
     Problems& problems = context.telemetry.notes.problems;
     if (full) problems.end(ProblemKind::queue_near_limit, report.client_id);
     // A queue at its limit may have room for a moment.
     if (!full && problems.is_open(ProblemKind::queue_full, report.client_id)) continue;
-    const ProblemKind kind = full ? ProblemKind::queue_full : ProblemKind::queue_near_limit;
     problems.record({kind, report.client_id, {}, text, {}, 0}, now);
   }
   return budget.spent();

@@ -251,6 +251,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   admin_->diverged().poll(problems, now);
   note_outages(problems, now);
   note_expiries(problems, now);
+  note_machines(problems, now);
   standby_sinks_.close();  // A primary's sinks report over MQTT.
   if (pair_) pair_->peer_status().set_sink_problems({});
   if (pair_ && stop_at_.is_never()) {
@@ -260,6 +261,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   }
   note_invalid_bridges(context, now);
   problem_log_.poll(context, runner_.timings(), now);
+  record_problems(problems, now);
   check_alerts(problems, now);
   take_sample(context, resident_bytes, now);
   if (changed) log_memory_pressure(pressure, resident_bytes);
@@ -277,6 +279,7 @@ void Node::check_as_standby() {
     const PairStatus pair = pair_->status();
     note_waiting(problems, config_.node_id, pair.failover.waiting_for, now);
     note_relay(problems, config_.node_id, pair, now);
+    if (pair.peer.connected && pair.peer.in_sync) expire_copies(problems, now);
     standby_sinks_.poll(config_.listeners, now);
     const SinkProblems sinks = standby_sinks_.problems();
     note_standby_sinks(problems, config_.node_id, sinks, now);
@@ -286,7 +289,9 @@ void Node::check_as_standby() {
   note_crashes(problems, now);
   admin_->diverged().poll(problems, now);
   note_expiries(problems, now);
+  note_machines(problems, now);
   expire_on_standby(problems, now);
+  record_problems(problems, now);
   check_alerts(problems, now);
   // No primary is left to which the delay could lead the clients.
   if (exit_at_ && pair_->is_peer_dead()) exit_in_order();
@@ -373,6 +378,7 @@ void Node::reload(bool force, Reloaded reloaded) {
     audit_own_settings(before);
     if (!lines) return report(std::move(lines));
     log_->set_level(log_level_of(config_.log_level));
+    data_.doctor_warnings.erase("configuration");  // The edits are in effect now.
     // A file that a bridge names may have been fixed. During a switchover the log must not grow.
     if (server_->serves() && !switches_over()) start_bridges();
     config_service_.reload_managed(force, std::move(*lines), report);

@@ -22,6 +22,7 @@
 #include "core/primary.hpp"
 #include "core/runner.hpp"
 #include "core/scrubber.hpp"
+#include "diagnostics/problem_history.hpp"
 #include "failover/role_history.hpp"
 #include "net/mqtt_server.hpp"
 #include "net/relay/relay.hpp"
@@ -29,6 +30,7 @@
 #include "node/config_service.hpp"
 #include "node/crash_record.hpp"
 #include "node/expiry_watch.hpp"
+#include "node/machine_watch.hpp"
 #include "node/outage_service.hpp"
 #include "node/problem_log.hpp"
 #include "node/standby_sinks.hpp"
@@ -122,6 +124,8 @@ class Node {
   // node_alerts.cpp
   void note_crashes(Problems& problems, Instant now);
   void note_expiries(Problems& problems, Instant now);
+  void note_machines(Problems& problems, Instant now);
+  void record_problems(const Problems& problems, Instant now);
   void check_alerts(Problems& problems, Instant now);
 
   // node_outages.cpp
@@ -190,6 +194,8 @@ class Node {
   MemoryGuard memory_guard_;
   Scrubber scrubber_;
   ProblemLog problem_log_;
+  ProblemHistory problem_history_;
+  MachineWatch machine_watch_{config_};
   ExpiryWatch expiries_{config_};
   StandbySinks standby_sinks_;
   Supervisor supervisor_;

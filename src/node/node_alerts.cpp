@@ -16,6 +16,22 @@ void Node::note_crashes(Problems& problems, Instant now) {
   });
 }
 
+void Node::note_machines(Problems& problems, Instant now) {
+  std::string theirs = pair_ ? pair_->peer_status().peer_report(Report::Kind::machine) : "";
+  if (!theirs.empty() && !pair_->status().peer.connected) theirs.clear();
+  machine_watch_.poll(problems,
+                      {disk_guard_.free_bytes(), runner_.timings().fsync_ns, data_.doctor_warnings,
+                       theirs, runner_.leads()},
+                      now);
+  if (pair_) pair_->peer_status().set_report(Report::Kind::machine, machine_watch_.report());
+}
+
+void Node::record_problems(const Problems& problems, Instant now) {
+  for (timeline::Entry& entry :
+       problem_history_.poll(problems, {config_.node_id, runner_.leads(), now, clock_.ahead()}))
+    timeline_.add(std::move(entry));
+}
+
 void Node::note_expiries(Problems& problems, Instant now) {
   expiries_.note(problems, certificates_, clock_.wall(), now);
   if (!pair_) return;

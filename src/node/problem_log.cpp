@@ -4,7 +4,8 @@
 #include "base/format.hpp"
 #include "base/lifetime.hpp"
 #include "base/text.hpp"
-#include "node/queue_log.hpp"
+#include "base/version.hpp"
+#include "pair/peer_status_exchange.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -26,8 +27,44 @@ constexpr Milliseconds kFollowerBehind = 60s;
 void note_subjects(Problems& problems, ProblemKind kind,
                    const std::map<std::string, std::string>& details, Instant now) {
   for (const Problem& problem : problems.open(kind)) problems.resolve(kind, problem.subject);
-  for (const auto& [subject, detail] : details)
-    if (!detail.empty()) problems.record({kind, subject, {}, detail, {}, 0}, now);
+  for (const auto& [subject, detail] : details) {
+    if (detail.empty()) {
+      problems.reset_count(kind, subject);
+    } else {
+      problems.record({kind, subject, {}, detail, {}, 0}, now);
+    }
+  }
+}
+
+// Records the ways in which a failover to the connected standby would change the service.
+void note_differences(Problems& problems, const PairStatus& pair, Instant now) {
+  const PeerStatus& peer = pair.peer;
+  const auto note = [&](ProblemKind kind, bool holds, const std::string& detail) {
+    note_subjects(problems, kind, {{peer.node, peer.connected && holds ? detail : ""}}, now);
+  };
+  std::vector<std::string> settings = peer.different_settings;
+  const bool modes_differ = std::erase(settings, "replication.mode") > 0;
+  note(ProblemKind::modes_differ, modes_differ, std::string(pair.replication.mode));
+  note(ProblemKind::settings_differ, !settings.empty(), join(settings));
+  const std::string version = peer.version.value_or("");
+  note(ProblemKind::versions_differ, version != kVersion, version);
+  const Milliseconds apart = std::chrono::abs(peer.clock_offset);
+  note(ProblemKind::clocks_differ, apart >= kClockOffsetWarning,
+       format_duration(apart) + (peer.clock_offset > 0ms ? " ahead of" : " behind"));
+  note(ProblemKind::vip_on_standby, peer.vip_assigned == true, pair.vip_address);
+  note(ProblemKind::standby_bridge, !pair.unreachable_sites.empty(),
+       join(pair.unreachable_sites, "; "));
+}
+
+// Records a witness that does not work, or else any other reason why `node` could not serve alone.
+void note_dependence(Problems& problems, const std::string& node, const PairStatus& pair,
+                     Instant now) {
+  std::string fault = pair.witness ? pair.witness->problem : "";
+  if (pair.witness && !pair.witness->available && fault.empty()) fault = "it does not respond";
+  note_subjects(problems, ProblemKind::witness_down, {{node, fault}}, now);
+  const bool depends = fault.empty() && pair.peer.in_sync && !pair.failover.serves_if_peer_dies;
+  note_subjects(problems, ProblemKind::needs_standby,
+                {{node, depends ? pair.failover.if_peer_dies : ""}}, now);
 }
 
 void note_standby(Problems& problems, const PeerStatus& peer, Instant now) {
@@ -179,10 +216,16 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
   note_standby(problems, peer, now);
   note_subjects(problems, ProblemKind::port_blocked,
                 {{node, pair.blocked_ports}, {peer.node, peer.blocked_ports}}, now);
-  const bool modes_differ =
-      peer.connected && std::ranges::count(peer.different_settings, "replication.mode") > 0;
-  note_subjects(problems, ProblemKind::modes_differ,
-                {{peer.node, std::string(modes_differ ? pair.replication.mode : "")}}, now);
+  note_differences(problems, pair, now);
+  note_dependence(problems, node, pair, now);
+}
+
+void expire_copies(Problems& problems, Instant now) {
+  constexpr Milliseconds kRenewalDelay = 30s;
+  for (std::size_t kind = 0; kind < kProblemKinds; ++kind)
+    for (const Problem& one : problems.open(static_cast<ProblemKind>(kind)))
+      if (one.is_copy && now - one.last >= rule_of(one.kind).resolved_after + kRenewalDelay)
+        problems.end(one.kind, one.subject);
 }
 
 void expire_on_standby(Problems& problems, Instant now) {
@@ -219,8 +262,6 @@ void ProblemLog::watch_standby(Problems& problems, const PairStatus& pair, Insta
 }
 
 void ProblemLog::poll(BrokerContext& context, const CommitTimings& timings, Instant now) {
-  limits_.poll(context.telemetry.limit_hits, now);
-  log_queues(context, now, warn_);
   watch_.poll(context, now);
   check_commit_times(context, timings, now);
   log_sparkplug(context, now);

@@ -1,5 +1,5 @@
 // ProblemLog: checks for problems twice a second, and logs each one when it begins and when it is
-// resolved. It also logs reached limits and filling queues. Owned by Node; core thread.
+// resolved. Owned by Node; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -8,7 +8,6 @@
 #include "diagnostics/problem_watch.hpp"
 #include "net/net_stats.hpp"
 #include "node/backup_watch.hpp"
-#include "node/limit_log.hpp"
 #include "pair/node_status.hpp"
 
 #include <cstdint>
@@ -22,8 +21,7 @@ class ProblemLog {
  public:
   using Write = std::function<void(const std::string&)>;
 
-  ProblemLog(Write warn, Write inform)
-      : warn_(std::move(warn)), inform_(std::move(inform)), limits_(warn_) {}
+  ProblemLog(Write warn, Write inform) : warn_(std::move(warn)), inform_(std::move(inform)) {}
 
   // Runs the checks, and logs the changes. Only for a primary.
   void poll(BrokerContext& context, const CommitTimings& timings, Instant now);
@@ -40,7 +38,6 @@ class ProblemLog {
 
   const Write warn_;
   const Write inform_;
-  LimitLog limits_;
   ProblemWatch watch_;
   BackupWatch backups_;
   struct Sums {
@@ -90,12 +87,15 @@ void note_standby_sinks(Problems& problems, const std::string& node, const SinkP
 void note_certificates(Problems& problems, const std::vector<CertificateStats>& certificates,
                        Instant now);
 // Records the problems that `pair` shows: an unreachable `node`, a standby that is missing or
-// cannot take over, its sinks, blocked ports, address conflicts, different modes, absent or lagging
-// followers, and a second primary site.
+// cannot take over, its sinks, blocked ports, address conflicts, differences between the nodes,
+// the witness, absent or lagging followers, and a second primary site.
 void note_nodes(Problems& problems, const std::string& node, const PairStatus& pair, Instant now);
 // Ends stale problems on a standby, where poll() is not called: those of admin.http, and copies
 // about the pair that a restarted primary no longer knows.
 void expire_on_standby(Problems& problems, Instant now);
+// Ends the copies that the primary has stopped renewing, because it has evicted or forgotten them.
+// Only for a standby that is in sync.
+void expire_copies(Problems& problems, Instant now);
 // Formats a problem for the log: "SUBJECT: FINDING REMEDY".
 std::string line_of(const Problem& problem);
 

@@ -96,6 +96,20 @@ TEST_CASE("a failover gives one alert, and one more when the pair is whole") {
   CHECK(node.run(10min).empty());
 }
 
+TEST_CASE("a warning of a loss is sent at once, and is not resolved by the loss") {
+  for (const auto& kinds : {std::pair(ProblemKind::queue_near_limit, ProblemKind::queue_full),
+                            std::pair(ProblemKind::disk_filling, ProblemKind::disk_full)}) {
+    Watched node(Standing::leads);
+    node.take_over("it has failed");
+    CHECK(node.run(1s).size() == 1);
+    node.faults = {{kinds.first, "b"}};
+    CHECK(node.run(1s) == Lines{fmt::format("problem {} b", rule_of(kinds.first).name)});
+    node.repair(kinds.first, "b");
+    node.faults = {{kinds.second, "b"}};
+    CHECK(node.run(4min) == Lines{fmt::format("problem {} b", rule_of(kinds.second).name)});
+  }
+}
+
 TEST_CASE("either node reports what the other has set aside") {
   for (const Standing standing : {Standing::leads, Standing::follows}) {
     Watched node(standing);

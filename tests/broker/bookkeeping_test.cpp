@@ -91,7 +91,7 @@ TEST_CASE("tables of diagnostics keep excerpts of long names, and still name the
   REQUIRE(kept.size() == 3);
   client.publish(long_name("a") + "/#", "x", 1);
   telemetry.limit_hits.add(Limit::message_rate, id);
-  kept.push_back(telemetry.limit_hits.last(Limit::message_rate));
+  kept.push_back(telemetry.limit_hits.take_recent().back().subject);
   REQUIRE(telemetry.topic_meter.nodes().size() == 2);
   kept.emplace_back(telemetry.topic_meter.name_of(telemetry.topic_meter.nodes().back()));
   const timeline::Entry drop = recorded(lab, timeline::Kind::dropped).at(0);

@@ -53,6 +53,55 @@ TEST_CASE("a full queue names the client that is away, and the publishers that i
   }
 }
 
+TEST_CASE("a queue that will be full within the hour is a problem, by messages or by bytes") {
+  for (const bool by_bytes : {false, true}) {
+    Config config = quiet();
+    if (by_bytes) config.limits.max_queued_bytes = 2 * 233;
+    if (!by_bytes) config.limits.max_queued_messages = 233;
+    Lab lab(config);
+    ProblemWatch watch;
+    Client& historian = lab.join(v5("historian", 1'000'000));
+    historian.subscribe("t", 1);
+    historian.lose();
+    Client& publisher = lab.join(v5("p"));
+    for (int i = 0; i < 20; ++i) {
+      watch.poll(lab.context(), lab.now);
+      lab.advance(10s);
+      publisher.publish("t", "x", 1);
+    }
+    CHECK(findings(lab, watch) == Lines{"historian: Its queue is filling up: away for 3 minutes, "
+                                        "20 messages wait (8 %), full in about 35 minutes."});
+  }
+}
+
+TEST_CASE("a device that reconnects every 45 s flaps, unless it only wakes to publish") {
+  for (const bool is_orderly : {false, true}) {
+    for (const Seconds life : {1s, 44s}) {
+      Lab lab;
+      for (int i = 0; i < 6; ++i) {
+        Client& device = lab.join(v5("device"));
+        lab.advance(life);
+        if (is_orderly) device.send(mqtt::Disconnect{});
+        if (!is_orderly) device.lose();
+        lab.advance(45s - life);
+      }
+      CHECK(lab.context().telemetry.notes.problems.is_open(ProblemKind::flapping, "device") ==
+            (!is_orderly || life > 1s));
+    }
+  }
+}
+
+TEST_CASE("a shortage of memory is a problem") {
+  Lab lab;
+  ProblemWatch watch;
+  lab.join(v5("c")).subscribe("t");
+  static_cast<void>(lab.context().backpressure.memory.update(100, 100));
+  const Lines lines = findings(lab, watch);
+  REQUIRE(lines.size() == 2);
+  CHECK(lines[0].ends_with("Its memory is short, so it refuses new clients."));
+  CHECK(lines[1].ends_with("over a fifth of memory.max_bytes."));
+}
+
 TEST_CASE("a topic that no client gets is a problem if a subscription nearly matches") {
   Lab lab;
   ProblemWatch watch;

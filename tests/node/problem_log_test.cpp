@@ -181,7 +181,8 @@ TEST_CASE("only the problems of a pair mention a second node") {
   const std::vector of_pair = {no_heartbeats,  port_blocked,      vip_conflict,   no_standby,
                                standby_behind, modes_differ,      kubernetes_api, relay_failed,
                                resyncing,      two_primary_sites, standby_sink,   standby_not_ready,
-                               unreachable,    set_aside};
+                               unreachable,    set_aside,         needs_standby,  settings_differ,
+                               standby_bridge};
   for (std::size_t i = 0; i < kProblemKinds; ++i) {
     const ProblemRule& rule = rule_of(static_cast<ProblemKind>(i));
     if (std::ranges::count(of_pair, rule.kind) > 0) continue;
@@ -241,6 +242,41 @@ TEST_CASE("a standby's copy of a problem of the pair ends when no primary renews
   CHECK(std::ranges::count_if(problems.list(), &Problem::is_open) == 4);
   expire_on_standby(problems, now + 1min);
   CHECK(std::ranges::count_if(problems.list(), &Problem::is_open) == 0);
+}
+
+TEST_CASE("a difference between the nodes is a problem only if two reports in a row show it") {
+  Problems problems;
+  PairStatus same;
+  same.peer.connected = true;
+  same.peer.node = "b";
+  PairStatus different = same;
+  different.peer.version = "0.0.1";
+  different.peer.clock_offset = -5s;
+  different.peer.different_settings = {"listener"};
+  different.peer.vip_assigned = true;
+  different.vip_address = "192.0.2.10";
+  Instant now{1'700'000'000'000};
+  const auto observe = [&](const PairStatus& pair, Seconds time) {
+    for (const Instant end = now + time; now < end; now += 500ms) {
+      note_nodes(problems, "a", pair, now);
+      static_cast<void>(problems.poll(now));
+    }
+    return std::ranges::count_if(problems.list(), &Problem::is_open);
+  };
+  for (int i = 0; i < 5; ++i) {
+    CHECK(observe(different, 10s) == 0);
+    CHECK(observe(same, 10s) == 0);
+  }
+  different.witness.emplace();
+  CHECK(observe(different, 12s) == 5);
+  CHECK(problems.open(ProblemKind::clocks_differ).at(0).detail == "5 s behind");
+  Problems copies;
+  copies.apply_shared(problems.take_unshared(10'000));
+  CHECK(observe(same, 1s) == 0);
+  expire_copies(copies, now);
+  CHECK(copies.is_open(ProblemKind::witness_down, "a"));
+  expire_copies(copies, now + 1min);
+  CHECK(std::ranges::count_if(copies.list(), &Problem::is_open) == 0);
 }
 
 TEST_CASE("a long advice for a waiting node keeps its command and its risk") {

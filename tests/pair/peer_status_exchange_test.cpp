@@ -22,7 +22,7 @@ struct Lab {
                             [this](Milliseconds ahead) { log_ahead = ahead; },
                             [this](const std::string& text) { warnings.push_back(text); },
                             [] {
-                              return std::vector<Report>{{Report::Kind::findings, "{}"}};
+                              return std::vector<Report>{{Report::Kind::machine, "{}"}};
                             },
                             [this](const Report& theirs) { taken.push_back(theirs); }}};
 
@@ -57,7 +57,7 @@ TEST_CASE("reports reach the other node, and end when a status comes without the
   for (const Frame& frame : lab.about.frames_to_send(kNow))
     CHECK(lab.about.on_frame(frame, "b", kNow));
   CHECK((lab.taken ==
-         std::vector<Report>{{Report::Kind::findings, "{}"}, {Report::Kind::crash, "killed"}}));
+         std::vector<Report>{{Report::Kind::machine, "{}"}, {Report::Kind::crash, "killed"}}));
   CHECK(lab.about.peer_report(Report::Kind::crash) == "killed");
   lab.about.set_report(Report::Kind::crash, "killed");
   CHECK(lab.about.frames_to_send(kNow).empty());

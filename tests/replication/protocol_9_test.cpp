@@ -34,7 +34,7 @@ TEST_CASE("reports have the frames that version 9 has for them") {
   expect_in_9({Report{visits, "v"}}, "\x15\0\1v"s);
   expect_in_9({Report{samples, "s"}}, "\x16\1s" + std::string(9, '\0'));
   expect_in_9({Report{console, logouts}}, "\x16\0"s + logouts);
-  expect_in_9({Report{findings, "{}"}}, "\x18\2{}");
+  expect_in_9({Report{machine, "{}"}}, "\x18\2{}");
   CHECK(written_as_9({Report{crash, "c"}, Report{diverged, "d"}, Report{ports, "p"}}).empty());
   CHECK(written_as_9({Report{networks, "n"}}).empty());
   CHECK((Protocol9::read("\x15\1p\1v") ==

@@ -134,12 +134,14 @@ constexpr Command kNodeCommands[] = {
      .group = Group::diagnosis,
      .description =
          "Lists problems with clients, addresses, topics and this node, worst first. Each problem "
-         "includes advice. Resolved problems stay in the list. It works on either node.",
+         "includes advice. Resolved problems stay in the list. With --since or --until, it lists "
+         "the problems that were open in that period, oldest first, also after a restart. It works "
+         "on either node.",
      .effect = Effect::reads,
      .place = Place::node,
      .response = Response::rows,
      .arguments = {optional(word("subject", "Only problems of this client or address.")),
-                   text("topic", "Only problems with this topic."),
+                   text("topic", "Only problems with this topic."), kSince, kUntil,
                    flag("all", "List each problem, even if many clients share it."),
                    flag("follow", "Keep running, and show problems as they begin and end."),
                    kLimit},
@@ -254,25 +256,12 @@ constexpr Command kNodeCommands[] = {
                         "keepalived's configuration (default: /etc/keepalived/keepalived.conf).")},
      .columns = {{"state", "STATE"}, {"check", "CHECK"}, {"finding", "FINDING"}}},
 
-    {.name = "findings",
-     .group = Group::diagnosis,
-     .description = "Lists the latest results of 'doctor' on both machines, worst first. The "
-                    "package runs 'doctor' every 10 minutes.",
-     .effect = Effect::reads,
-     .place = Place::node,
-     .response = Response::rows,
-     .columns = {{"node", "NODE"},
-                 {"state", "STATE"},
-                 {"checked_at", "CHECKED", Show::age},
-                 {"check", "CHECK", Show::text, 1},
-                 {"finding", "WHAT, AND WHAT TO DO"}}},
-
-    {.name = "findings store",
+    {.name = "doctor submit",
      .group = Group::internal,
-     .description = "Used by 'doctor' to store its results for the web console, if root runs it.",
+     .description = "Used by 'doctor' to submit its warnings as problems, if root runs it.",
      .effect = Effect::changes,
      .place = Place::node,
-     .arguments = {word("findings", "A JSON list of what 'tandemqctl --json doctor' shows.")},
+     .arguments = {word("warnings", "A JSON object with a text for each check that has failed.")},
      .columns = {{"node", "stored for"}}},
 
     {.name = "watch",

@@ -238,6 +238,8 @@ problems: object | Note
   since_at: time The first occurrence.
   last_at: time The last occurrence.
   resolved: boolean Whether the problem has ended.
+  ended_at?: time When the problem ended. Only in the list for a period.
+  interrupted?: boolean Whether a restart or a change of role ended its observation.
   finding: text What is wrong.
   remedy: text What to do.
   address?
@@ -286,13 +288,6 @@ history:
   memory_bytes: number The resident memory. In bytes.
   disk_free_bytes: number The free disk space. In bytes.
   lag_records: number Records that the standby lacks.
-
-findings:
-  node
-  state: (error|warning|not checked|ok) The result of the check.
-  check?: text The name of the check.
-  finding: text What was found, and what to do.
-  checked_at?: time When 'doctor' ran.
 
 store info:
   first_lsn, last_lsn

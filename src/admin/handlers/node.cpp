@@ -134,15 +134,6 @@ Result<RowSource> watch_pair(const AdminContext& admin, const Json& arguments) {
   });
 }
 
-Result<RowSource> list_findings(const AdminContext& admin, const Json&) {
-  return ask_core(admin.io, [&admin] { return admin.console.findings(); }).map(single_page);
-}
-
-Result<Json> store_findings(const AdminContext& admin, const Json& arguments) {
-  return ask_core(admin.io,
-                  [&admin, arguments] { return admin.console.store_findings(arguments); });
-}
-
 Result<Json> open_console(const AdminContext& admin, const Json& arguments) {
   return ask_core(admin.io, [&admin, arguments] { return admin.console.execute(arguments); });
 }
@@ -154,8 +145,6 @@ void add_node_handlers(HandlerTable& table) {
   table.add("health", show_health);
   table.add("history", list_samples, Times::wall);
   table.add("watch", watch_pair);
-  table.add("findings", list_findings);
-  table.add("findings store", store_findings);
   table.add("console", open_console);
 }
 

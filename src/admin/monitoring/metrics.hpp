@@ -1,5 +1,5 @@
-// src/admin/monitoring turns a node's state into output for other systems: metrics, health checks,
-// the audit trail and the doctor's findings. It works on plain copies of that state, so the core
+// src/admin/monitoring turns a node's state into output for other systems: metrics, health checks
+// and the audit trail. It works on plain copies of that state, so the core
 // thread does none of the slow formatting.
 //
 // metrics: formats the statistics for Prometheus; docs/reference/metrics.md explains each one.

@@ -22,8 +22,8 @@ constexpr LimitRow kLimitRows[] = {
      LimitEffect::refuses_connection},
     {"message_rate", "limits.message_rate", LimitEffect::pauses_publisher},
     {"byte_rate", "limits.byte_rate", LimitEffect::pauses_publisher},
-    {"max_packet_size", "limits.max_packet_size", LimitEffect::discards_packet},
-    {"receive_maximum", "limits.receive_maximum", LimitEffect::disconnects},
+    {"max_packet_size", "limits.max_packet_size", LimitEffect::refuses_request},
+    {"receive_maximum", "limits.receive_maximum", LimitEffect::refuses_request},
     {"max_topic_levels", "limits.max_topic_levels", LimitEffect::refuses_request},
     {"max_subscriptions", "limits.max_subscriptions", LimitEffect::refuses_request},
     {"max_retained_messages", "limits.max_retained_messages", LimitEffect::refuses_request},
@@ -53,7 +53,8 @@ LimitEffect effect_of(Limit limit) {
 
 void LimitHits::add(Limit limit, std::string_view subject) {
   ++counts_[static_cast<std::size_t>(limit)];
-  const std::string& kept = subjects_[static_cast<std::size_t>(limit)] = excerpt(subject);
+  if (effect_of(limit) == LimitEffect::refuses_connection) return;
+  const std::string kept = excerpt(subject);
   for (Hit& hit : recent_)
     if (hit.limit == limit && hit.subject == kept) {
       ++hit.count;

@@ -1,5 +1,5 @@
-// LimitHits counts how often each limit was reached and remembers the last client, for the metrics
-// and the log. Messages lost to the limits of a queue or an outbox are counted by Drops instead.
+// LimitHits counts how often each limit was reached, and keeps the recent hits until they become
+// problems. Messages lost to the limits of a queue or an outbox are counted by Drops instead.
 // Owned by BrokerContext; core thread.
 #pragma once
 
@@ -37,11 +37,9 @@ enum class Limit : std::uint8_t {
 
 constexpr std::size_t kLimits = static_cast<std::size_t>(Limit::count);
 
-// The broker's reaction when a limit is reached. The log line and the problem follow from it.
+// The broker's reaction when a limit is reached. The problem follows from it.
 enum class LimitEffect : std::uint8_t {
   refuses_connection,
-  disconnects,
-  discards_packet,  // An MQTT 5 client is also disconnected.
   pauses_publisher,
   refuses_request,
 };
@@ -63,19 +61,16 @@ class LimitHits {
 
   // Counts a hit, and keeps an excerpt of `subject`.
   void add(Limit limit, std::string_view subject);
-  // Removes and returns the first kRecentMax distinct hits since the last call.
+  // Removes and returns the first kRecentMax distinct hits since the last call. Omits refused
+  // connections, which note_refusal() reports with more details.
   [[nodiscard]] std::vector<Hit> take_recent() { return std::exchange(recent_, {}); }
   [[nodiscard]] const std::array<std::uint64_t, kLimits>& counts() const { return counts_; }
   [[nodiscard]] std::uint64_t count(Limit limit) const {
     return counts_[static_cast<std::size_t>(limit)];
   }
-  [[nodiscard]] const std::string& last(Limit limit) const {
-    return subjects_[static_cast<std::size_t>(limit)];
-  }
 
  private:
   std::array<std::uint64_t, kLimits> counts_{};
-  std::array<std::string, kLimits> subjects_;
   std::vector<Hit> recent_;
 };
 

@@ -121,6 +121,21 @@ void note_loss(Step& step, const Connection& connection, std::string_view cause)
       {ProblemKind::reconnects, connection.client_id, connection.origin->address, cause});
 }
 
+// A device that wakes, publishes and sends DISCONNECT is healthy, however often it does so.
+void note_flapping(Step& step, const Connection& connection, std::string_view cause,
+                   bool is_orderly) {
+  constexpr Milliseconds kWakeTimeMax = 30s;
+  const Milliseconds life = step.now - connection.origin->opened_at;
+  if (connection.origin->admin || (is_orderly && life < kWakeTimeMax)) return;
+  Problems& problems = step.context.telemetry.notes.problems;
+  if (life > rule_of(ProblemKind::flapping).within ||
+      problems.is_open(ProblemKind::reconnects, connection.client_id))
+    return;
+  problems.record({ProblemKind::flapping, connection.client_id, connection.origin->address, cause,
+                   format_duration_roughly(life)},
+                  step.now);
+}
+
 // lwIP speaks MQTT 3.1.1 over TCP, and always asks for a clean session.
 void note_hangup(Step& step, const Connection& connection) {
   constexpr std::uint64_t kSegmentBytes = 536;  // The default segment size of lwIP.

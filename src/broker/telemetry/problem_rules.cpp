@@ -117,6 +117,19 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::queue_full, "queue_full", 1, 1min, 1min, "Its queue is full: {detail}.",
      "Reconnect this client. If it is gone for good, delete its session with these messages: "
      "tandemqctl sessions delete {subject argument}"},
+    {Kind::queue_near_limit, "queue_near_limit", 1, 1min, 1min,
+     "Its queue is filling up: {detail}.",
+     "Reconnect this client. If it is gone for good, delete its session with these messages: "
+     "tandemqctl sessions delete {subject argument}"},
+    {Kind::disk_filling, "disk_filling", 1, 10s, 30s, "Its disk is filling up: {detail}.",
+     "Free some space on the disk of {other}, or look for long queues: tandemqctl queue list"},
+    {Kind::memory_pressure, "memory_pressure", 1, 10s, 10s, "Its memory is short, so {detail}.",
+     "Find the clients that publish most ('tandemqctl clients top'), give the process more memory, "
+     "or lower limits.max_queued_bytes and limits.message_rate."},
+    {Kind::witness_down, "witness_down", 20, 30s, 30s, "Its witness does not work: {detail}.",
+     "Repair it before a node fails: tandemqctl witness show"},
+    {Kind::needs_standby, "needs_standby", 40, 30s, 30s, "If its standby fails, it {detail}.",
+     "Run 'tandemqctl doctor' on both nodes."},
     {Kind::bridge_down, "bridge_down", 1, 1min, 1min,
      "This bridge has no working connection to {other}: {detail}.",
      "Run 'tandemqctl bridge test' with its name, and check the remote broker. Meanwhile, messages "
@@ -275,6 +288,9 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::reconnects, "reconnects", 10, 1min, 2min,
      "Reconnects repeatedly. Its last connection ended: {detail}.",
      "See the reasons: tandemqctl explain {subject argument}", true},
+    {Kind::flapping, "flapping", 5, 15min, 15min,
+     "Keeps reconnecting. Its last connection ended after {other}: {detail}.",
+     "See the reasons: tandemqctl explain {subject argument}", false, false, false, 5s},
     {Kind::keep_alive_timeout, "keep_alive_timeout", 1, 1min, 10min,
      "Was disconnected: it must send something every {detail} s (Keep Alive) and was silent for "
      "{other}.",
@@ -355,10 +371,6 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "far).",
      "Add the user again. If the client is gone for good, delete its session with these messages: "
      "tandemqctl sessions delete {subject argument}"},
-    {Kind::queue_near_limit, "queue_near_limit", 1, 1min, 1min,
-     "Its queue is filling up: {detail}.",
-     "Reconnect this client. If it is gone for good, delete its session with these messages: "
-     "tandemqctl sessions delete {subject argument}"},
     {Kind::connections_near_limit, "connections_near_limit", 1, 1min, 1min,
      "{detail} of {other} possible clients are connected; when the limit is reached, new ones are "
      "refused.",
@@ -404,6 +416,27 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::alert_failed, "alert_failed", 1, 10s, 10s, "Cannot deliver alerts ({detail}).",
      "Check that server and the alert.* settings, then run 'tandemqctl alert test' on that node.",
      false, false, true},
+    // The peer reports every 10 s, so 24 observations in a row rest on at least two reports.
+    {Kind::vip_on_standby, "vip_on_standby", 24, 30s, 30s,
+     "Has the virtual IP address {detail}, but is not the primary.", "Restart keepalived there."},
+    {Kind::settings_differ, "settings_differ", 24, 30s, 30s,
+     "These settings, or the files that they name, differ from the primary's: {detail}.",
+     "Make them the same in the files of both nodes."},
+    {Kind::clocks_differ, "clocks_differ", 24, 30s, 30s, "Its clock is {detail} the primary's.",
+     "Set both with NTP (chrony), then restart tandemqd on the node whose clock was wrong."},
+    {Kind::versions_differ, "versions_differ", 24, 30s, 30s,
+     "Runs version {detail}, unlike the primary.", "Upgrade the older node."},
+    {Kind::standby_bridge, "standby_bridge", 1, 10s, 10s,
+     "After a failover, a bridge would not work: {detail}.", "Run 'tandemqctl bridge test NAME'."},
+    {Kind::slow_disk, "slow_disk", 1, 10s, 30s, "Its disk is slow: {detail}.",
+     "Look for other programs that use the disk of {other}, or move it to a faster one."},
+    {Kind::slow_logins, "slow_logins", 10, 10s, 10s, "Logins wait {detail} for a password check.",
+     "This is normal just after a power cut. Otherwise, look for failed logins or add processors."},
+    {Kind::subscription_memory, "subscription_memory", 1, 10s, 10s,
+     "Subscriptions take {detail}, which is over a fifth of memory.max_bytes.",
+     "Delete unused sessions, or lower limits.max_subscriptions."},
+    {Kind::doctor, "doctor", 1, 10s, 30s, "A check of its machine has found: {detail}.",
+     "When this is corrected, run {other} on that node."},
 }};
 
 constexpr bool is_in_order() {

@@ -45,6 +45,11 @@ enum class ProblemKind : std::uint8_t {
   slow_commit,            // A node.
   long_step,              // A node.
   queue_full,             // The client that does not fetch its messages.
+  queue_near_limit,       // The same.
+  disk_filling,           // A node.
+  memory_pressure,        // A node.
+  witness_down,           // A primary.
+  needs_standby,          // A primary that would stop if its standby failed.
   bridge_down,            // The client id of a bridge of this broker.
   bridge_session_lost,    // The same.
   not_bridged,            // The same.
@@ -88,6 +93,7 @@ enum class ProblemKind : std::uint8_t {
   unknown_topic_alias,
   closes_in_burst,
   reconnects,
+  flapping,
   keep_alive_timeout,
   half_open,
   bad_packet,
@@ -111,7 +117,6 @@ enum class ProblemKind : std::uint8_t {
   too_large,
   device_certificate,
   orphaned_session,
-  queue_near_limit,
   connections_near_limit,  // A node.
   certificate_expiring,    // A listener.
   tls_file_expiring,       // See tls_file_expired.
@@ -125,6 +130,15 @@ enum class ProblemKind : std::uint8_t {
   no_heartbeats,           // A primary whose standby is connected, but not by UDP.
   config_refused,          // A node with a file that is unreadable, or edited but not applied.
   alert_failed,            // A node that cannot deliver its alerts or heartbeats.
+  vip_on_standby,          // A standby, as for the next four kinds.
+  settings_differ,
+  clocks_differ,
+  versions_differ,
+  standby_bridge,
+  slow_disk,  // A node, as for the next two kinds.
+  slow_logins,
+  subscription_memory,
+  doctor,  // "NODE (CHECK)": a warning of `tandemqctl doctor` that the broker cannot find itself.
   count,
 };
 inline constexpr std::size_t kProblemKinds = static_cast<std::size_t>(ProblemKind::count);
@@ -146,6 +160,7 @@ struct ProblemRule {
   bool is_effect = false;
   // Whether the code that detects it logs each cause, so that the problem adds no line.
   bool logs_itself = false;
+  Seconds spacing{};  // An observation that follows the last one sooner is ignored.
 };
 
 const ProblemRule& rule_of(ProblemKind kind);

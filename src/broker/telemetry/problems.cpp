@@ -11,6 +11,13 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kProblemReportInterval = 60s;
+constexpr std::array kMachineProblems = {
+    ProblemKind::disk_full,       ProblemKind::store_damaged,  ProblemKind::disk_stalled,
+    ProblemKind::kubernetes_api,  ProblemKind::relay_failed,   ProblemKind::resyncing,
+    ProblemKind::archive_stalled, ProblemKind::no_backup,      ProblemKind::config_refused,
+    ProblemKind::alert_failed,    ProblemKind::duplicate_node, ProblemKind::unclean_start,
+    ProblemKind::set_aside,       ProblemKind::deleted_user,   ProblemKind::audit_failed,
+    ProblemKind::disk_filling,    ProblemKind::slow_disk,      ProblemKind::timeline_failed};
 
 // The details of these problems may name files, and may end with advice.
 std::string_view cut_detail(ProblemKind kind, std::string_view text) {
@@ -21,7 +28,9 @@ std::string_view cut_detail(ProblemKind kind, std::string_view text) {
                        kind == ProblemKind::archive_stalled || kind == ProblemKind::no_backup ||
                        kind == ProblemKind::standby_not_ready || kind == ProblemKind::unreachable ||
                        kind == ProblemKind::vip_unchecked || kind == ProblemKind::alert_failed ||
-                       kind == ProblemKind::handshakes_fail || kind == ProblemKind::timeline_failed;
+                       kind == ProblemKind::handshakes_fail || kind == ProblemKind::doctor ||
+                       kind == ProblemKind::witness_down || kind == ProblemKind::standby_bridge ||
+                       kind == ProblemKind::timeline_failed;
   return is_long ? text.substr(0, 4 * Problems::kTextMax) : Problems::cut(text);
 }
 
@@ -62,17 +71,6 @@ std::string fill(std::string_view words, const Problem& problem) {
   return text;
 }
 
-void write(const Problem& problem, Writer& writer) {
-  writer.varint_bytes(rule_of(problem.kind).name);
-  for (const std::string* text :
-       {&problem.subject, &problem.address, &problem.detail, &problem.other})
-    writer.varint_bytes(*text);
-  writer.u64(static_cast<std::uint64_t>(problem.since.ms));
-  writer.u64(static_cast<std::uint64_t>(problem.last.ms));
-  writer.varint(problem.count);
-  writer.u8(problem.resolved ? 1 : 0);
-}
-
 Problem read_problem(Reader& reader) {
   Problem problem;
   problem.kind = problem_kind_of(reader.varint_bytes());
@@ -94,6 +92,34 @@ std::string finding_of(const Problem& problem) {
 
 std::string remedy_of(const Problem& problem) {
   return fill(rule_of(problem.kind).remedy, problem);
+}
+
+bool is_about_machine(ProblemKind kind) {
+  return std::ranges::count(kMachineProblems, kind) > 0;
+}
+
+std::string encode_problem(const Problem& problem) {
+  std::string bytes;
+  Writer writer(bytes);
+  writer.varint_bytes(rule_of(problem.kind).name);
+  for (const std::string* text :
+       {&problem.subject, &problem.address, &problem.detail, &problem.other})
+    writer.varint_bytes(*text);
+  writer.u64(static_cast<std::uint64_t>(problem.since.ms));
+  writer.u64(static_cast<std::uint64_t>(problem.last.ms));
+  writer.varint(problem.count);
+  writer.u8(problem.resolved ? 1 : 0);
+  return bytes;
+}
+
+std::vector<Problem> decode_problems(ByteView bytes) {
+  std::vector<Problem> all;
+  for (Reader reader(bytes); reader.size() > 0;) {
+    Problem problem = read_problem(reader);
+    if (!reader.ok()) break;
+    if (problem.kind != ProblemKind::count) all.push_back(std::move(problem));
+  }
+  return all;
 }
 
 std::string port_subject(std::string_view port) {
@@ -132,7 +158,7 @@ void Problems::record(const ProblemObservation& observed, Instant now) {
   const std::string_view subject = cut(observed.subject);
   auto found = rows.find(subject);
   if (found == rows.end()) {
-    make_room(rows, false);
+    make_room(rows, false, now);
     found = rows.emplace(subject, Row{}).first;
     found->second.problem.kind = observed.kind;
     found->second.problem.subject = subject;
@@ -140,8 +166,9 @@ void Problems::record(const ProblemObservation& observed, Instant now) {
   }
   Row& row = found->second;
   Problem& problem = row.problem;
+  if (rule.spacing > 0s && now - problem.last < rule.spacing) return;
   if (!problem.is_open()) {
-    if (now - row.window > rule.within) {
+    if (row.window_count == 0 || now - row.window > rule.within) {
       row.window = now;
       row.window_count = 0;
     }
@@ -154,7 +181,8 @@ void Problems::record(const ProblemObservation& observed, Instant now) {
   row.resolve_pending = false;
   const bool begins = !problem.is_open() && row.window_count >= rule.times;
   if (begins) {
-    if (!problem.confirmed) make_room(rows, true);
+    if (!problem.confirmed) make_room(rows, true, now);
+    problem.is_copy = false;
     problem.confirmed = true;
     problem.resolved = false;
     problem.since = row.window;
@@ -187,6 +215,12 @@ void Problems::resolve(ProblemKind kind, std::string_view subject) {
     found->second.resolve_pending = true;
 }
 
+void Problems::reset_count(ProblemKind kind, std::string_view subject) {
+  Rows& rows = rows_[static_cast<std::size_t>(kind)];
+  if (const auto found = rows.find(cut(subject)); found != rows.end())
+    found->second.window_count = 0;
+}
+
 std::vector<Problem> Problems::open(ProblemKind kind) const {
   std::vector<Problem> all;
   for (const auto& [subject, row] : rows_[static_cast<std::size_t>(kind)])
@@ -195,7 +229,7 @@ std::vector<Problem> Problems::open(ProblemKind kind) const {
 }
 
 // Makes room for one more confirmed row, or for one more candidate.
-void Problems::make_room(Rows& rows, bool confirmed) {
+void Problems::make_room(Rows& rows, bool confirmed, Instant now) {
   const auto is_other = [confirmed](const auto& one) {
     return one.second.problem.confirmed != confirmed;
   };
@@ -203,9 +237,20 @@ void Problems::make_room(Rows& rows, bool confirmed) {
   if (rows.size() < most) return;
   const auto others = static_cast<std::size_t>(std::count_if(rows.begin(), rows.end(), is_other));
   if (rows.size() - others < most) return;
-  // Candidates are cleared all at once, so that a storm of them stays cheap.
+  // Half of the candidates go at once, so that a storm of them stays cheap. The most frequent and
+  // the oldest stay, or a fleet with one fault would never be confirmed.
   if (!confirmed) {
-    std::erase_if(rows, [&](const auto& one) { return !is_other(one); });
+    std::vector<Rows::iterator> candidates;
+    for (auto row = rows.begin(); row != rows.end(); ++row)
+      if (!is_other(*row)) candidates.push_back(row);
+    const Seconds within = rule_of(rows.begin()->second.problem.kind).within;
+    const auto rank = [&](Rows::iterator row) {
+      const Milliseconds age = now - row->second.window;
+      return std::pair(age > within ? 0 : row->second.window_count, age);
+    };
+    const auto middle = candidates.begin() + std::ssize(candidates) / 2;
+    std::ranges::nth_element(candidates, middle, {}, rank);
+    std::for_each(candidates.begin(), middle, [&](Rows::iterator row) { rows.erase(row); });
     return;
   }
   auto quietest = rows.end();
@@ -296,10 +341,9 @@ std::string Problems::take_unshared(std::size_t bytes_max) {
       if (row.changed > shared_) changed.push_back(&row);
   std::sort(changed.begin(), changed.end(),
             [](const Row* a, const Row* b) { return a->changed < b->changed; });
-  Writer writer(bytes);
   for (const Row* row : changed) {
     if (bytes.size() >= bytes_max) return bytes;
-    write(row->problem, writer);
+    bytes += encode_problem(row->problem);
     shared_ = row->changed;
   }
   shared_ = changes_;  // Evicted rows have no changes to share.
@@ -307,13 +351,10 @@ std::string Problems::take_unshared(std::size_t bytes_max) {
 }
 
 void Problems::apply_shared(ByteView bytes) {
-  Reader reader(bytes);
-  while (reader.size() > 0) {
-    Problem problem = read_problem(reader);
-    if (!reader.ok()) return;
-    if (problem.kind == ProblemKind::count) continue;  // A newer version sent this kind.
+  for (Problem& problem : decode_problems(bytes)) {
+    problem.is_copy = true;
     Rows& rows = rows_[static_cast<std::size_t>(problem.kind)];
-    if (!rows.contains(problem.subject)) make_room(rows, true);
+    if (!rows.contains(problem.subject)) make_room(rows, true, problem.last);
     Row& row = rows[problem.subject];
     row.reported = row.window = problem.last;
     row.problem = std::move(problem);

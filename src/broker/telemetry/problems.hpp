@@ -41,6 +41,7 @@ struct Problem {
   bool confirmed = false;  // Whether it was observed as often as its rule requires.
   bool resolved = false;
   std::uint64_t others = 0;  // The omitted problems of this kind, see first_of_each_kind().
+  bool is_copy = false;      // Whether the row was received from a primary since the problem began.
 
   [[nodiscard]] bool is_open() const { return confirmed && !resolved; }
 };
@@ -49,6 +50,15 @@ struct Problem {
 std::string finding_of(const Problem& problem);
 // Returns the advice on how to fix the problem, with its fields filled in.
 std::string remedy_of(const Problem& problem);
+
+// Returns whether a node observes this kind on its own machine, in either role. The subject is then
+// that node.
+bool is_about_machine(ProblemKind kind);
+
+// Serializes a problem for the peer or the timeline.
+std::string encode_problem(const Problem& problem);
+// Parses a sequence of encoded problems, up to the first malformed one. Skips unknown kinds.
+std::vector<Problem> decode_problems(ByteView bytes);
 
 // Returns the subject of ProblemKind::handshakes_fail for a port number.
 std::string port_subject(std::string_view port);
@@ -88,6 +98,8 @@ class Problems {
   void end(ProblemKind kind, std::string_view subject);
   // Lets the next poll() resolve the problem, unless it is observed again first.
   void resolve(ProblemKind kind, std::string_view subject);
+  // Forgets the observations that have not yet opened the problem.
+  void reset_count(ProblemKind kind, std::string_view subject);
   // Returns the open problems of this kind.
   [[nodiscard]] std::vector<Problem> open(ProblemKind kind) const;
   // Returns whether an open problem already reports this client, so that the log may omit its
@@ -121,7 +133,7 @@ class Problems {
   };
   using Rows = std::map<std::string, Row, std::less<>>;  // By subject.
 
-  void make_room(Rows& rows, bool confirmed);
+  static void make_room(Rows& rows, bool confirmed, Instant now);
   void touch(Row& row) { row.changed = ++changes_; }
 
   std::array<Rows, kProblemKinds> rows_;

@@ -2,7 +2,6 @@
 
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
-#include "base/format.hpp"
 #include "broker/context.hpp"
 #include "config/queue_full_rule.hpp"
 
@@ -17,6 +16,9 @@ constexpr std::size_t kVisits = 10'000;   // The most sessions examined in one c
 constexpr std::size_t kFillingLevel = 2;  // 80 %.
 constexpr unsigned kFallen = 5;  // The hysteresis in percent, so that a level does not flap.
 constexpr Milliseconds kQueueIdleTime = 10s;  // After this, a queue may have stopped growing.
+constexpr std::size_t kForecastVisits = 1'000;
+constexpr std::size_t kForecastsMax = 10'000;
+constexpr double kForecastFrom = 0.005;  // The share of its limit from which a queue is watched.
 
 unsigned percent_of(std::uint64_t part, std::uint64_t whole) {
   return static_cast<unsigned>(std::min<std::uint64_t>(100, part * 100 / whole));
@@ -27,10 +29,6 @@ unsigned fill_of(const Session& session, QueueLimits most, std::uint64_t more_me
   const Outgoing& queue = session.outgoing;
   return std::max(percent_of(queue.queued_count() + more_messages, most.messages),
                   percent_of(queue.queued_bytes() + more_bytes, most.bytes));
-}
-
-unsigned fill_of(const BrokerContext& context, const Session& session) {
-  return fill_of(session, queue_limits(context, session), 0, 0);
 }
 
 // Returns the number of levels that a queue has reached.
@@ -72,6 +70,10 @@ QueueLimits queue_limits(const LimitsConfig& limits, const Session& session, con
   return most;
 }
 
+unsigned queue_percent(const BrokerContext& context, const Session& session) {
+  return fill_of(session, queue_limits(context, session), 0, 0);
+}
+
 void QueueLevels::rise(const Session& session, QueueLimits most, std::size_t message_size) {
   const std::size_t level = level_of(fill_of(session, most, 1, message_size));
   if (level == 0) return;
@@ -79,7 +81,6 @@ void QueueLevels::rise(const Session& session, QueueLimits most, std::size_t mes
   if (level <= reached) return;
   for (; reached < level; ++reached) ++counts_[reached];
   if (level >= kFillingLevel) filling_.insert(session.id);
-  if (risen_.size() < kRisenMax) risen_.push_back(session.id);
 }
 
 void QueueLevels::lower(std::map<SessionId, std::size_t>::iterator entry, std::size_t level) {
@@ -90,28 +91,56 @@ void QueueLevels::lower(std::map<SessionId, std::size_t>::iterator entry, std::s
 
 void QueueLevels::forget(SessionId session) {
   if (const auto found = levels_.find(session); found != levels_.end()) lower(found, 0);
+  forecasts_.erase(session);
+  soon_full_.erase(session);
 }
 
-std::vector<SessionId> QueueLevels::poll(const BrokerContext& context) {
+void QueueLevels::forecast(const Session& session, QueueLimits most, Instant now) {
+  const auto share = [](std::uint64_t part, std::uint64_t whole) {
+    return static_cast<double>(part) / static_cast<double>(whole);
+  };
+  const double used = std::max(share(session.outgoing.queued_count(), most.messages),
+                               share(session.outgoing.queued_bytes(), most.bytes));
+  const bool is_crowded = forecasts_.size() >= kForecastsMax;
+  if ((used < kForecastFrom || is_crowded) && !forecasts_.contains(session.id)) return;
+  FillForecast& trend = forecasts_[session.id];
+  trend.add(1 - used, now);
+  if (trend.needs_warning(soon_full_.erase(session.id) > 0)) {
+    soon_full_.insert(session.id);
+  } else if (is_crowded && !trend.time_left()) {
+    forecasts_.erase(session.id);
+  }
+}
+
+Milliseconds QueueLevels::full_in(SessionId session) const {
+  const auto found = forecasts_.find(session);
+  return found == forecasts_.end() ? 0ms : found->second.time_left().value_or(0ms);
+}
+
+void QueueLevels::poll(const BrokerContext& context, Instant now) {
   auto entry = levels_.lower_bound(next_);
   for (std::size_t visits = 0; visits < kVisits && entry != levels_.end(); ++visits) {
     const auto here = entry++;
-    const unsigned percent = fill_of(context, *context.state.session(here->first));
+    const unsigned percent = queue_percent(context, *context.state.session(here->first));
     const std::size_t level = level_of(percent + kFallen);
     if (level < here->second) lower(here, level);
   }
   next_ = entry == levels_.end() ? SessionId{} : entry->first;
-  std::erase_if(risen_, [this](SessionId id) { return !levels_.contains(id); });
-  std::sort(risen_.begin(), risen_.end());
-  risen_.erase(std::unique(risen_.begin(), risen_.end()), risen_.end());
-  return std::exchange(risen_, {});
+  if (next_forecast_ >= context.state.session_slots()) next_forecast_ = 0;
+  const std::size_t end =
+      std::min<std::size_t>(context.state.session_slots(), next_forecast_ + kForecastVisits);
+  for (; next_forecast_ < end; ++next_forecast_) {
+    const Session* session = context.state.session(static_cast<SessionId>(next_forecast_));
+    if (session != nullptr && (session->outgoing.queued_count() > 0 || !forecasts_.empty()))
+      forecast(*session, queue_limits(context, *session), now);
+  }
 }
 
 QueueReport inspect_queue(const BrokerContext& context, const Session& session, Instant now) {
   const Outgoing& queue = session.outgoing;
   QueueReport report;
   report.client_id = session.client_id;
-  report.percent = fill_of(context, session);
+  report.percent = queue_percent(context, session);
   report.messages = queue.queued_count();
   report.inflight = queue.inflight_count();
   report.bytes = queue.queued_bytes();
@@ -126,16 +155,17 @@ QueueReport inspect_queue(const BrokerContext& context, const Session& session, 
     report.topic = excerpt(newest->topic);
     report.topic_policy = context.policy.queue_full.of_topic(newest->topic);
   }
+  if (report.percent >= QueueReport::kFullPercent) return report;
+  report.full_in = context.telemetry.queue_levels.full_in(session.id);
   // The queue has grown since its oldest message was published.
   const MessageRef& oldest = queue[queue.inflight_count()].message();
   const Instant since = oldest ? oldest->published_at : session.suspended_at;
   const Milliseconds took = since.is_never() ? 0ms : now - since;
-  if (took <= 0ms || report.percent >= QueueReport::kFullPercent) return report;
+  if (took <= 0ms) return report;
   const Milliseconds idle = newest ? now - newest->published_at : 0ms;
   if (idle > kQueueIdleTime && 2 * idle > took) return report;
   report.per_hour =
       report.messages * std::uint64_t{1h / 1ms} / static_cast<std::uint64_t>(took.count());
-  if (report.percent > 0) report.full_in = took * (100 - report.percent) / report.percent;
   return report;
 }
 
@@ -145,7 +175,7 @@ std::vector<QueueReport> list_fullest_queues(const BrokerContext& context, Insta
   for (const auto& [id, level] : context.telemetry.queue_levels.sessions()) {
     if (all.size() == kVisits) break;
     const Session* session = context.state.session(id);
-    all.emplace_back(fill_of(context, *session), session);
+    all.emplace_back(queue_percent(context, *session), session);
   }
   const auto end = all.begin() + static_cast<std::ptrdiff_t>(std::min(count, all.size()));
   std::partial_sort(all.begin(), end, all.end(),
@@ -170,8 +200,7 @@ std::string describe_queue(const QueueReport& report, std::string (*show)(std::i
     text += fmt::format("; it grows by {} messages an hour", report.per_hour);
   }
   if (report.full_in > 0ms)
-    text += " and is full in about " +
-            format_duration_roughly(std::max<Milliseconds>(report.full_in, 1s), 2);
+    text += (report.per_hour > 0 ? " and is " : "; it is ") + describe_time_left(report.full_in);
   text += fmt::format("; {}", describe_policy(report.topic_policy));
   if (report.bridge) return text;
   if (report.topic_policy != report.policy)

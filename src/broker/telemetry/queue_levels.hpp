@@ -1,8 +1,9 @@
 // QueueLevels tracks the sessions whose queue is at least half full and the level that each has
-// reached, for log warnings, metrics and the doctor. A queue that is less than half full costs two
-// comparisons per message and is not tracked. Owned by BrokerContext; core thread.
+// reached, and forecasts when queues will be full. A queue that is less than half full costs two
+// comparisons per message. Owned by BrokerContext; core thread.
 #pragma once
 
+#include "base/fill_forecast.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "config/limits_config.hpp"
@@ -30,11 +31,12 @@ struct QueueLimits {
 QueueLimits queue_limits(const BrokerContext& context, const Session& session);
 // Returns the same for other settings. `own` is the session's bridge, or null.
 QueueLimits queue_limits(const LimitsConfig& limits, const Session& session, const BridgeSet* own);
+// Returns the queue's share of its message or byte limit, whichever is larger.
+unsigned queue_percent(const BrokerContext& context, const Session& session);
 
 class QueueLevels {
  public:
   static constexpr std::array<unsigned, 3> kPercent = {50, 80, 95};
-  static constexpr std::size_t kRisenMax = 10'000;  // The most rises that one poll() reports.
 
   // Records that the session's queue reaches 50, 80 or 95 % of `most`, if it does with one more
   // message of `message_size` bytes. Call it before queueing the message.
@@ -47,9 +49,9 @@ class QueueLevels {
   // Forgets a session that has ended.
   void forget(SessionId session);
 
-  // Lowers the level of queues that have fallen well below it, and returns the sessions that have
-  // reached a higher level since the last call. Call it about twice a second.
-  std::vector<SessionId> poll(const BrokerContext& context);
+  // Lowers the level of queues that have fallen well below it, and updates the forecasts of up to
+  // 1,000 sessions. Call it about twice a second.
+  void poll(const BrokerContext& context, Instant now);
 
   // Returns the number of sessions whose queue is at least 50, 80 and 95 % full.
   [[nodiscard]] const std::array<std::size_t, kPercent.size()>& counts() const { return counts_; }
@@ -58,16 +60,23 @@ class QueueLevels {
   [[nodiscard]] const std::map<SessionId, std::size_t>& sessions() const { return levels_; }
   // Returns the sessions that have reached 80 %.
   [[nodiscard]] const std::set<SessionId>& filling() const { return filling_; }
+  // Returns the sessions whose queue will soon be full, whatever its level.
+  [[nodiscard]] const std::set<SessionId>& soon_full() const { return soon_full_; }
+  // Returns the time until the session's queue is full, or 0 if it does not grow steadily.
+  [[nodiscard]] Milliseconds full_in(SessionId session) const;
 
  private:
   void rise(const Session& session, QueueLimits most, std::size_t message_size);
   void lower(std::map<SessionId, std::size_t>::iterator entry, std::size_t level);
+  void forecast(const Session& session, QueueLimits most, Instant now);
 
   std::map<SessionId, std::size_t> levels_;
   std::set<SessionId> filling_;
   std::array<std::size_t, kPercent.size()> counts_{};
-  std::vector<SessionId> risen_;
-  SessionId next_{};  // The session at which poll() continues.
+  SessionId next_{};                             // The session at which poll() continues.
+  std::map<SessionId, FillForecast> forecasts_;  // The room is a fraction of the limit.
+  std::set<SessionId> soon_full_;
+  std::size_t next_forecast_ = 0;  // The session at which poll() continues the forecasts.
 };
 
 // The fill level and growth of a session's queue.

@@ -135,40 +135,6 @@ void check_kernel(const Facts& facts, Report& report) {
   if (report.count() == before) report.ok("the kernel lets all clients reconnect at once");
 }
 
-void check_connections(const Facts& facts, Report& report) {
-  if (facts.connections_max == 0) return;
-  const std::string usage =
-      fmt::format("{} of {} possible clients are connected (limits.max_connections)",
-                  facts.connections, facts.connections_max);
-  const std::string advice = fmt::format(
-      ": raise limits.max_connections, {} or its memory, or find clients that connect "
-      "unnecessarily ('tandemqctl clients list')",
-      advice_for(Advice::file_limit));
-  const std::string refused =
-      facts.connections_refused == 0
-          ? ""
-          : fmt::format(", and {} connections were refused", facts.connections_refused);
-  if (facts.connections * 100 >= facts.connections_max * kFullPercent)
-    return report.warning(usage + refused + advice);
-  report.ok(usage + refused);
-}
-
-void check_memory(const Facts& facts, Report& report) {
-  if (facts.memory_pressure.empty()) return;
-  const std::string maximum = format_bytes(facts.memory_max_bytes) + " (memory.max_bytes)";
-  constexpr const char* kAdvice =
-      ": find the clients that publish most ('tandemqctl clients top'), give the process more "
-      "memory, or lower limits.max_queued_bytes and limits.message_rate";
-  if (facts.memory_pressure == "connections")
-    return report.error(
-        fmt::format("memory use is near {}: new clients are refused{}", maximum, kAdvice));
-  if (facts.memory_pressure == "publishers")
-    return report.warning(fmt::format(
-        "memory use is near {}: the broker does not read from the clients that publish most{}",
-        maximum, kAdvice));
-  report.ok("memory is well below " + maximum);
-}
-
 std::string time_left_text(Seconds left) {
   return left < Days(2) ? format_duration(left) : fmt::format("{} days", left / Days(1));
 }
@@ -179,8 +145,10 @@ void check_certificate(const CertificateFacts& facts, Report& report) {
   const std::string left = time_left_text(facts.expires_in);
   if (!facts.problem.empty())
     return report.error(facts.problem + "; tandemqd does not start with it");
+  report.set_submitted(true);
   if (facts.key_world_readable && !in_container())
     report.warning(facts.key + " can be read by every user of this machine: run 'chmod 640' on it");
+  report.set_submitted(false);
   for (const std::string& note : facts.notes) report.warning(note);
   if (facts.expires_in <= 0s)
     return report.error(fmt::format("{} has expired, so clients refuse it{}", named, kRenew));
@@ -212,10 +180,6 @@ void check_bridge(const BridgeFacts& facts, Report& report) {
 
 void check_bridges(const Facts& facts, Report& report) {
   for (const BridgeFacts& bridge : facts.bridges) check_bridge(bridge, report);
-  for (const std::string& problem : facts.unreachable_sites)
-    report.warning(problem +
-                   ". After a failover this bridge would not work: 'tandemqctl bridge "
-                   "test NAME' shows all steps");
 }
 
 void check_peer(const Facts& facts, Report& report) {
@@ -332,15 +296,6 @@ void check_same_settings(const Facts& facts, Report& report) {
                   keys));
 }
 
-void check_queues(const Facts& facts, Report& report) {
-  if (!broker_responds(facts) || !facts.is_primary) return;
-  for (const std::string& queue : facts.full_queues)
-    report.warning(queue +
-                   ": reconnect the client, or delete its session with 'tandemqctl sessions delete "
-                   "CLIENT'. limits.max_session_expiry_s deletes forgotten sessions");
-  if (facts.full_queues.empty()) report.ok("no session queue is half full");
-}
-
 void check_sessions(const Facts& facts, Report& report) {
   constexpr std::uint64_t kMany = 1'000;
   if (!broker_responds(facts) || !facts.is_primary) return;
@@ -359,33 +314,9 @@ void check_sessions(const Facts& facts, Report& report) {
 }
 
 void check_problems(const Facts& facts, Report& report) {
-  constexpr std::size_t kShown = 5;
   if (!facts.problems) return;
-  for (std::size_t i = 0; i < std::min(facts.problems->size(), kShown); ++i)
-    report.warning((*facts.problems)[i]);
-  if (facts.problems->size() > kShown)
-    report.warning(fmt::format("{} more problems: 'tandemqctl problems' lists them",
-                               facts.problems->size() - kShown));
-  if (facts.problems->empty())
-    report.ok(facts.full_queues.empty() ? "no client or address has a problem"
-                                        : "no client or address has any other problem");
-}
-
-void check_logins(const Facts& facts, Report& report) {
-  constexpr Milliseconds kLongWait = 1s;
-  constexpr std::uint64_t kOften = 10;
-  if (!facts.login_wait) return;
-  if (facts.repeated_logins >= kOften)
-    report.warning(fmt::format(
-        "client '{}' from {} keeps trying the same wrong password of user '{}', {} times so far: "
-        "give the device its new password, or set the old one again with 'tandemqctl passwd set'",
-        facts.repeated_client, facts.repeated_address, facts.repeated_user, facts.repeated_logins));
-  if (*facts.login_wait >= kLongWait)
-    return report.warning(fmt::format(
-        "logins wait {} ms for a password check: after a reboot of both nodes this is normal for a "
-        "while; otherwise look for failed logins in the log, or add processors",
-        facts.login_wait->count()));
-  report.ok("logins are checked without delay");
+  for (const std::string& problem : *facts.problems) report.warning(problem);
+  if (facts.problems->empty()) report.ok("the broker reports no further problems");
 }
 
 void check_cold_start(const Facts& facts, Report& report) {
@@ -423,45 +354,43 @@ void check_anonymous(const Facts& facts, Report& report) {
 struct Check {
   std::string_view name;
   void (*run)(const Facts& facts, Report& report);
+  // Whether the broker reports the same fault as a problem, once it has lasted a few seconds.
+  bool has_problem_kind = false;
 };
 
 constexpr Check kChecks[] = {
     {"daemon", check_daemon},
     {"configuration", check_configuration},
-    {"data", check_data},
+    {"data", check_data, true},
     {"resources", check_resources},
     {"files", check_open_files},
     {"kernel", check_kernel},
     {"secrets", check_secrets},
-    {"certificates", check_certificates},
-    {"bridges", check_bridges},
+    {"certificates", check_certificates, true},
+    {"bridges", check_bridges, true},
     {"anonymous", check_anonymous},
-    {"peer", check_peer},
-    {"pair", check_pair},
-    {"followers", check_followers},
-    {"settings", check_same_settings},
-    {"versions", check_versions},
-    {"clocks", check_clocks},
-    {"vip", check_vip},
-    {"keepalived", check_keepalived},
+    {"peer", check_peer, true},
+    {"pair", check_pair, true},
+    {"followers", check_followers, true},
+    {"settings", check_same_settings, true},
+    {"versions", check_versions, true},
+    {"clocks", check_clocks, true},
+    {"vip", check_vip, true},
+    {"keepalived", check_keepalived, true},
     {"policy", check_policy},
-    {"witness", check_witness},
+    {"witness", check_witness, true},
     {"tickle", check_tickle_acks},
     {"kubernetes", check_kubernetes},
-    {"memory", check_memory},
-    {"connections", check_connections},
-    {"queues", check_queues},
     {"sessions", check_sessions},
-    {"logins", check_logins},
     {"passwords", check_cold_start},
-    {"problems", check_problems},
+    {"problems", check_problems, true},
 };
 
 }  // namespace
 
 void Report::add(Diagnosis::Level level, std::string text) {
   std::replace(text.begin(), text.end(), '\n', ' ');
-  diagnoses_.push_back({check_, level, std::move(text)});
+  diagnoses_.push_back({check_, level, std::move(text), is_submitted_});
 }
 
 std::string_view name_of(Diagnosis::Level level) {
@@ -473,6 +402,7 @@ std::vector<Diagnosis> run_checks(const Facts& facts) {
   Report report;
   for (const Check& check : kChecks) {
     report.begin(check.name);
+    report.set_submitted(!check.has_problem_kind && broker_responds(facts));
     check.run(facts, report);
   }
   return report.take();

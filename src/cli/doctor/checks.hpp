@@ -17,6 +17,8 @@ struct Diagnosis {
   std::string_view check;
   Level level{};
   std::string text;  // One line.
+  // Whether only doctor can find this, so that it must submit a warning or an error as a problem.
+  bool is_submitted = false;
 };
 
 std::string_view name_of(Diagnosis::Level level);
@@ -28,6 +30,8 @@ class Report {
  public:
   // Names the check to which the following results belong.
   void begin(std::string_view check) { check_ = check; }
+  // Sets Diagnosis::is_submitted for the following results.
+  void set_submitted(bool is_submitted) { is_submitted_ = is_submitted; }
   void ok(std::string text) { add(Diagnosis::Level::ok, std::move(text)); }
   void warning(std::string text) { add(Diagnosis::Level::warning, std::move(text)); }
   void error(std::string text) { add(Diagnosis::Level::error, std::move(text)); }
@@ -38,6 +42,7 @@ class Report {
   void add(Diagnosis::Level level, std::string text);
 
   std::string_view check_;
+  bool is_submitted_ = false;
   std::vector<Diagnosis> diagnoses_;
 };
 

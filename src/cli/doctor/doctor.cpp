@@ -5,9 +5,9 @@
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/platform.hpp"
+#include "base/text.hpp"
 #include "base/version.hpp"
 #include "bridge/bridge_files.hpp"
-#include "broker/telemetry/problems.hpp"
 #include "cli/config_command.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
@@ -27,6 +27,7 @@
 #include <ctime>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -154,32 +155,17 @@ void read_status(const Json& status, doctor::Facts& facts) {
   facts.processors = process.value("processors", std::uint64_t{0});
   facts.memory_available_bytes = process.value("memory_available_bytes", std::uint64_t{0});
   facts.net_raw = optional_member<bool>(process, "net_raw");
-  facts.connections = status.value("connections", std::uint64_t{0});
   const Json tickle_acks = part_of(part_of(status, "failover"), "tickle_acks");
-  facts.clients = std::max({facts.connections, tickle_acks.value("clients_known", std::uint64_t{0}),
+  facts.clients = std::max({status.value("connections", std::uint64_t{0}),
+                            tickle_acks.value("clients_known", std::uint64_t{0}),
                             status.value("persistent_sessions", std::uint64_t{0})});
-  facts.connections_max = status.value("connections_max", std::uint64_t{0});
-  facts.connections_refused = part_of(status, "limits").value("max_connections", std::uint64_t{0});
-  const Json memory = part_of(status, "memory");
-  facts.memory_pressure = text_of(memory, "pressure");
-  facts.memory_max_bytes = memory.value("max_bytes", std::uint64_t{0});
-  for (const Json& queue : part_of(status, "queues").value("fullest", Json::array()))
-    facts.full_queues.push_back(text_of(queue, "finding"));
-  const Json logins = part_of(status, "logins");
-  facts.login_wait = optional_member<std::int64_t, Milliseconds>(logins, "wait_ms");
-  facts.cold_start = estimate_cold_start(part_of(logins, "cold_start"));
-  const Json repeated = part_of(logins, "repeated_failure");
-  facts.repeated_logins = repeated.value("count", std::uint64_t{0});
-  facts.repeated_client = text_of(repeated, "client");
-  facts.repeated_user = text_of(repeated, "user");
-  facts.repeated_address = text_of(repeated, "address");
+  facts.cold_start = estimate_cold_start(part_of(part_of(status, "logins"), "cold_start"));
   for (const Json& one : status.value("followers", Json::array()))
     facts.followers.push_back({text_of(one, "node"), one.value("connected", false),
                                one.value("lag_records", std::uint64_t{0}),
                                Milliseconds(one.value("lag_ms", std::int64_t{0})),
                                one.contains("promoted_in_term")});
   facts.other_primary = text_of(part_of(status, "other_site"), "other_primary");
-  facts.unreachable_sites = status.value("unreachable_sites", std::vector<std::string>());
   if (!facts.peer_connected) return;  // The last report of a disconnected peer may be stale.
   facts.peer_version = text_of(peer, "version");
   facts.clock_offset = optional_member<std::int64_t, Milliseconds>(peer, "clock_offset_ms");
@@ -260,25 +246,20 @@ void add_keep_alives(const AdminClient& client, doctor::Facts& facts) {
     facts.long_keep_alives = count;
 }
 
-// Returns whether the problem is about one of the fullest queues, which the queue check already
-// reports.
-bool is_among_fullest(const Json& problem, const Json& status) {
+// Returns whether a check of this run reports the problem already, with newer values.
+bool has_own_check(const Json& problem, const std::string& node) {
   const std::string kind = text_of(problem, "kind");
-  if (kind != "queue_full" && kind != "queue_near_limit") return false;
-  const Json fullest = part_of(status, "queues").value("fullest", Json::array());
-  return std::any_of(fullest.begin(), fullest.end(), [&](const Json& queue) {
-    return Problems::cut(text_of(queue, "client")) == text_of(problem, "subject");
-  });
+  if (kind == "doctor") return text_of(problem, "subject").starts_with(node + " (");
+  return kind == "settings_differ" || kind == "clocks_differ" || kind == "versions_differ";
 }
 
 void add_problem_facts(const AdminClient& client, const Json& status, doctor::Facts& facts) {
+  std::vector<std::string>& lines = facts.problems.emplace();
   const auto rows = client.ask_rows("problems");
-  if (!rows) return;
-  std::vector<std::string> lines;
+  if (!rows) return lines.push_back("the problems cannot be listed: " + rows.error().text);
   for (const Json& row : *rows)
-    if (row.contains("subject") && !row.value("resolved", true) && !is_among_fullest(row, status))
+    if (!row.value("resolved", true) && !has_own_check(row, text_of(status, "node")))
       lines.push_back(fmt::format("{}: {}", text_of(row, "subject"), text_of(row, "text")));
-  facts.problems = std::move(lines);
 }
 
 // Returns the certificates that a broker with this configuration would present.
@@ -396,6 +377,15 @@ Json to_json(const doctor::Diagnosis& diagnosis) {
           {"finding", diagnosis.text}};
 }
 
+// Replaces the warnings that the broker has from the last run. A broker that is down gets none.
+void submit_diagnoses(const AdminClient& client, const std::vector<doctor::Diagnosis>& all) {
+  std::map<std::string, std::string> warnings;
+  for (const doctor::Diagnosis& one : all)
+    if (one.is_submitted && one.level != doctor::Diagnosis::Level::ok)
+      append_item(warnings[std::string(one.check)], one.text, "; ");
+  static_cast<void>(client.ask("doctor submit", Json{{"warnings", json_text(Json(warnings))}}));
+}
+
 }  // namespace
 
 std::vector<doctor::Diagnosis> diagnose(const AdminClient& client, const Json& arguments,
@@ -436,15 +426,16 @@ int run_doctor(const AdminClient& client, const Request& request) {
       request.json || stdout_screen().columns == 0 || request.arguments.value("all", false);
   bool good = true;
   std::vector<Json> shown;
-  Json all = Json::array();
-  for (const doctor::Diagnosis& diagnosis : diagnose(client, request.arguments, request.now)) {
-    all.push_back(to_json(diagnosis));
+  const std::vector<doctor::Diagnosis> all = diagnose(client, request.arguments, request.now);
+  for (const doctor::Diagnosis& diagnosis : all) {
     good = good && diagnosis.level != doctor::Diagnosis::Level::error;
-    if (shows_all || diagnosis.level != doctor::Diagnosis::Level::ok) shown.push_back(all.back());
+    if (shows_all || diagnosis.level != doctor::Diagnosis::Level::ok)
+      shown.push_back(to_json(diagnosis));
   }
-  // Only root's findings are stored, because other users of a host see less.
-  if ((::geteuid() == 0 || in_container()) && !request.arguments.contains("config"))
-    static_cast<void>(client.ask("findings store", Json{{"findings", json_text(all)}}));
+  // Other users of a host see less than root, and a named file need not be the one in use.
+  if ((::geteuid() == 0 || in_container()) && !request.arguments.contains("config") &&
+      !request.arguments.contains("keepalived_conf"))
+    submit_diagnoses(client, all);
   const std::size_t hidden = all.size() - shown.size();
   const std::string count =
       shown.empty() ? fmt::format("All {}", hidden) : fmt::format("{} more", hidden);

@@ -88,27 +88,16 @@ struct Facts {
   std::uint64_t max_open_files = 0;          // The limit on open files; 0 if unknown.
   std::uint64_t processors = 0;              // The processors that tandemqd may use; 0 if unknown.
   std::uint64_t memory_available_bytes = 0;  // The limit of its cgroup or machine; 0 if unknown.
-  std::uint64_t connections = 0;
-  std::uint64_t clients = 0;  // The clients that may connect at once, also after a takeover.
-  std::uint64_t connections_max = 0;      // 0 if unknown.
-  std::uint64_t connections_refused = 0;  // The connections refused at that limit.
-  std::optional<bool> net_raw;            // Whether tandemqd has CAP_NET_RAW.
-  std::string memory_pressure;            // For example "publishers"; empty if unknown.
-  std::uint64_t memory_max_bytes = 0;
-  std::vector<std::string> full_queues;  // A message for each of the fullest queues.
-  std::optional<bool> vip_assigned;      // Whether this machine has the virtual IP.
-  std::string vip_location;              // "here" or "elsewhere" if vip.command has found that out.
-  std::string vip_problem;               // The fault of vip.command or the Service, if any.
-  std::uint64_t idle_sessions = 0;       // The sessions unused for kIdleSessionAge.
-  std::uint64_t idle_messages = 0;       // The messages queued in those sessions.
-  std::string idle_client;               // The idle client with the most messages.
+  std::uint64_t clients = 0;         // The clients that may connect at once, also after a takeover.
+  std::optional<bool> net_raw;       // Whether tandemqd has CAP_NET_RAW.
+  std::optional<bool> vip_assigned;  // Whether this machine has the virtual IP.
+  std::string vip_location;          // "here" or "elsewhere" if vip.command has found that out.
+  std::string vip_problem;           // The fault of vip.command or the Service, if any.
+  std::uint64_t idle_sessions = 0;   // The sessions unused for kIdleSessionAge.
+  std::uint64_t idle_messages = 0;   // The messages queued in those sessions.
+  std::string idle_client;           // The idle client with the most messages.
   // A message for each unresolved problem; nullopt if unknown.
   std::optional<std::vector<std::string>> problems;
-  std::optional<Milliseconds> login_wait;  // The longest current wait for a password check.
-  std::uint64_t repeated_logins = 0;       // The repetitions of one wrong password.
-  std::string repeated_client;             // The client id, user name and address of that login.
-  std::string repeated_user;
-  std::string repeated_address;
   ColdStartFacts cold_start;
   // The connected clients whose Keep Alive is 0 or above kLongKeepAlive; nullopt if not counted.
   std::optional<std::uint64_t> long_keep_alives;
@@ -138,9 +127,6 @@ struct Facts {
   std::vector<Follower> followers;
   // On a promoted follower, the node that is also primary at the old site.
   std::string other_primary;
-
-  // A message for each remote broker of a bridge that the standby cannot reach.
-  std::vector<std::string> unreachable_sites;
 
   // The machine.
   bool data_dir_exists = false;

@@ -48,6 +48,7 @@ void check_vip_location(const Facts& facts, Report& report) {
 
 void check_vip_command(const Facts& facts, Report& report) {
   const FailoverConfig& config = facts.config->failover;
+  report.set_submitted(facts.vip_problem.empty());
   if (!facts.vip_problem.empty())
     return report.error(facts.vip_problem + ": see the log of this node");
   if (config.vip_check_interval == 0s)
@@ -171,6 +172,7 @@ void check_vip(const Facts& facts, Report& report) {
             : "there is no virtual IP address (vip.*): clients need the addresses of both nodes");
     return;
   }
+  report.set_submitted(true);
   check_directory("vip.role_file", config.vip_role_file, facts.role_directory, report);
   check_directory("vip.claim_file", config.vip_claim_file, facts.claim_directory, report);
   if (!is_used)
@@ -182,6 +184,7 @@ void check_vip(const Facts& facts, Report& report) {
     return report.warning(
         "vip.address is not set, so the broker cannot check where the address is: set it");
   if (!config.vip_command.empty()) check_vip_command(facts, report);
+  report.set_submitted(false);
   if (facts.vip_assigned && facts.status_error.empty()) check_vip_location(facts, report);
 }
 
@@ -201,6 +204,7 @@ void check_keepalived(const Facts& facts, Report& report) {
     return report.warning(facts.keepalived_unreadable +
                           ": run doctor as root, or name the file with --keepalived-conf");
   }
+  report.set_submitted(true);
   check_file(facts.config->failover, {facts.keepalived_path, *facts.keepalived, report});
   if (report.count() == before)
     report.ok(fmt::format("keepalived runs, and {} follows tandemqd", facts.keepalived_path));

@@ -177,7 +177,6 @@ TEST_CASE("an address may have so many connections, and no more") {
   CHECK(refusal(lab.open(from("192.0.2.1")), v5("b")) == ReasonCode::quota_exceeded);
   CHECK(refusal(lab.open(from("192.0.2.1")), v311("b")) == ReasonCode::server_unavailable);
   CHECK(hits(lab, Limit::connections_per_address) == 2);
-  CHECK(lab.context().telemetry.limit_hits.last(Limit::connections_per_address) == "192.0.2.1:1");
   enter(lab, "192.0.2.2", v5("c"));
   first.lose();
   enter(lab, "192.0.2.1", v5("b"));
@@ -348,7 +347,6 @@ TEST_CASE("a full broker refuses strangers, and lets in clients that are connect
   CHECK(refusal(lab.open(from("192.0.2.3")), v5("c")) == ReasonCode::quota_exceeded);
   CHECK(refusal(lab.open(from("192.0.2.3")), v311("c")) == ReasonCode::server_unavailable);
   CHECK(hits(lab, Limit::max_connections) == 2);
-  CHECK(lab.context().telemetry.limit_hits.last(Limit::max_connections) == "c");
   enter(lab, "198.51.100.1", v5("a", 60));
   CHECK(frozen.closed());
   enter(lab, "198.51.100.2", v5("b")).disconnect();

@@ -16,16 +16,16 @@ TEST_CASE("each limit has its name and the key of its option") {
   }
 }
 
-TEST_CASE("hits are counted by their limit, with whoever was the last") {
+TEST_CASE("hits are counted by their limit, and are taken once") {
   LimitHits hits;
   hits.add(Limit::byte_rate, "a");
   hits.add(Limit::byte_rate, "b");
   hits.add(Limit::message_rate, "c");
   CHECK(hits.count(Limit::byte_rate) == 2);
-  CHECK(hits.last(Limit::byte_rate) == "b");
+  CHECK(hits.take_recent().at(1).subject == "b");
   CHECK(hits.count(Limit::message_rate) == 1);
   CHECK(hits.counts()[static_cast<std::size_t>(Limit::max_packet_size)] == 0);
-  CHECK(hits.last(Limit::max_packet_size).empty());
+  CHECK(hits.take_recent().empty());
 }
 
 }  // namespace tandemq

@@ -69,6 +69,18 @@ TEST_CASE("a storm of one kind pushes out the quietest row of this kind and no o
   CHECK(problems.seen_counts()[static_cast<std::size_t>(ProblemKind::refused)] == 100'000);
 }
 
+TEST_CASE("slow flapping is found in a fleet of any size, but a short burst is not flapping") {
+  for (const std::size_t fleet : {1U, 501U, 19'000U}) {
+    Problems problems;
+    for (int i = 0; i < 9; ++i) problems.record({ProblemKind::flapping, "burst"}, kStart);
+    for (int round = 0; round < 6; ++round)
+      for (std::size_t i = 0; i < fleet; ++i)
+        problems.record({ProblemKind::flapping, std::to_string(i)},
+                        kStart + round * 45s + Milliseconds(i));
+    CHECK(problems.open(ProblemKind::flapping).size() == std::min(fleet, Problems::kRowsMax));
+  }
+}
+
 TEST_CASE("the worst problem that goes on is first, and those that are over are last") {
   Problems problems;
   problems.record({ProblemKind::queue_full, "over"}, kStart);

@@ -23,33 +23,36 @@ void sleeper(Lab& lab, std::string_view name) {
   client.lose();
 }
 
-std::size_t warnings(Lab& lab) {
-  return lab.context().telemetry.queue_levels.poll(lab.context()).size();
+// Returns the number of levels that the queues have reached.
+std::size_t levels_reached(Lab& lab) {
+  QueueLevels& levels = lab.context().telemetry.queue_levels;
+  levels.poll(lab.context(), lab.now);
+  return levels.counts()[0] + levels.counts()[1] + levels.counts()[2];
 }
 
 }  // namespace
 
-TEST_CASE("a queue warns once at 50, 80 and 95 percent, and again only after it has fallen") {
+TEST_CASE("a queue has levels at 50, 80 and 95 percent, and leaves them when it falls") {
   Lab lab(ten_at_most());
   sleeper(lab, "s");
   Client& publisher = lab.join(v5("p"));
   std::string when;
   for (int i = 1; i <= 15; ++i) {
     publisher.publish("t", "x", 1);
-    if (warnings(lab) > 0) when += std::to_string(i) + " ";
+    when += std::to_string(levels_reached(lab));
   }
-  CHECK(when == "5 8 10 ");
+  CHECK(when == "000011122333333");
   CHECK(lab.context().telemetry.queue_levels.counts() == std::array<std::size_t, 3>{1, 1, 1});
   Client& back = lab.join(v5("s", 100'000));
   for (int i = 0; i < 10; ++i) back.next_acknowledged();
-  CHECK(warnings(lab) == 0);
+  CHECK(levels_reached(lab) == 0);
   CHECK(lab.context().telemetry.queue_levels.counts() == std::array<std::size_t, 3>{});
   back.lose();
   for (int i = 1; i <= 5; ++i) publisher.publish("t", "x", 1);
-  CHECK(warnings(lab) == 1);
+  CHECK(levels_reached(lab) == 1);
 }
 
-TEST_CASE("a queue that moves about a level does not warn each time") {
+TEST_CASE("a queue that moves about a level stays at it") {
   Config config = quiet();
   config.limits.max_queued_messages = 100;
   config.limits.max_inflight = 1;
@@ -58,12 +61,12 @@ TEST_CASE("a queue that moves about a level does not warn each time") {
   slow.subscribe("t", 1);
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 51; ++i) publisher.publish("t", "x", 1);
-  CHECK(warnings(lab) == 1);
+  CHECK(levels_reached(lab) == 1);
   for (int i = 0; i < 10; ++i) {
     for (int n = 0; n < 3; ++n) slow.next_acknowledged();
-    CHECK(warnings(lab) == 0);
+    CHECK(levels_reached(lab) == 1);
     for (int n = 0; n < 3; ++n) publisher.publish("t", "x", 1);
-    CHECK(warnings(lab) == 0);
+    CHECK(levels_reached(lab) == 1);
   }
 }
 
@@ -74,6 +77,7 @@ TEST_CASE("the sentence names the session, how full it is, since when, and when 
   for (int i = 0; i < 5; ++i) {
     lab.advance(2s);
     publisher.publish("t", "x", 1);
+    levels_reached(lab);
   }
   lab.advance(2s);
   const Session& session = *lab.state().find_session("meter");
@@ -99,7 +103,7 @@ TEST_CASE("the fullest queues come first, and a session that ends is forgotten")
   CHECK(list_fullest_queues(lab.context(), lab.now, 1).size() == 1);
   lab.join(v5("a", 0, true));
   CHECK(lab.context().telemetry.queue_levels.counts() == std::array<std::size_t, 3>{1, 0, 0});
-  CHECK(warnings(lab) == 1);
+  CHECK(levels_reached(lab) == 1);
 }
 
 TEST_CASE("a broker that starts with a queue that is nearly full says so") {
@@ -108,7 +112,7 @@ TEST_CASE("a broker that starts with a queue that is nearly full says so") {
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 9; ++i) publisher.publish("t", "x", 1);
   lab.restart();
-  CHECK(warnings(lab) == 1);
+  CHECK(levels_reached(lab) == 2);
 }
 
 TEST_CASE("a queue that is full or idle does not grow") {

@@ -28,9 +28,8 @@ bool all_ok(const Facts& facts) {
 TEST_CASE("of a pair in order every check says so, in one line, and none is left out") {
   const auto diagnoses = run_checks(sound_facts());
   CHECK(all_ok(sound_facts()));
-  for (const char* check :
-       {"daemon", "configuration", "data", "files", "secrets", "peer", "pair", "versions", "clocks",
-        "vip", "keepalived", "policy", "tickle", "logins"})
+  for (const char* check : {"daemon", "configuration", "data", "files", "secrets", "peer", "pair",
+                            "versions", "clocks", "vip", "keepalived", "policy", "tickle"})
     CHECK_MESSAGE(std::any_of(diagnoses.begin(), diagnoses.end(),
                               [&](const Diagnosis& diagnosis) { return diagnosis.check == check; }),
                   check);
@@ -45,7 +44,7 @@ TEST_CASE("a broker that does not answer is an error that says how to start it")
   CHECK_FALSE(found(facts, "pair", Diagnosis::Level::ok, ""));
 }
 
-TEST_CASE("a bridge that would fail, here or on the standby, is named before it is needed") {
+TEST_CASE("a bridge that would fail is named before it is needed") {
   Facts facts = sound_facts();
   facts.bridges = {{"west", "mqtts://w", "", Days(14), Days(365)}, {"east", "mqtt://e", "", 0s}};
   CHECK(found(facts, "bridges", Diagnosis::Level::ok, "'west' to mqtts://w: our certificate is"));
@@ -56,24 +55,22 @@ TEST_CASE("a bridge that would fail, here or on the standby, is named before it 
   CHECK(found(facts, "bridges", Diagnosis::Level::error, "has expired"));
   facts.bridges[1].problem = "ca = 'x' cannot be read";
   CHECK(found(facts, "bridges", Diagnosis::Level::error, "could not connect from this node: ca"));
-  facts.unreachable_sites = {"the standby cannot reach mqtts://w"};
-  CHECK(found(facts, "bridges", Diagnosis::Level::warning, "After a failover"));
 }
 
-TEST_CASE("logins that wait, and a device with an old password, are named") {
+TEST_CASE("doctor submits only the faults that the broker cannot find itself") {
   Facts facts = sound_facts();
-  facts.login_wait = 999ms;
-  facts.repeated_logins = 9;
-  CHECK(found(facts, "logins", Diagnosis::Level::ok, "without delay"));
-  facts.login_wait = 1'000ms;
-  CHECK(found(facts, "logins", Diagnosis::Level::warning, "logins wait 1000 ms"));
-  facts.repeated_logins = 10;
-  facts.repeated_client = "pump";
-  facts.repeated_user = "hall 3";
-  facts.repeated_address = "192.0.2.7:1";
-  CHECK(found(
-      facts, "logins", Diagnosis::Level::warning,
-      "client 'pump' from 192.0.2.7:1 keeps trying the same wrong password of user 'hall 3'"));
+  facts.kernel.accept_queue = 128;
+  facts.certificates = {{"mqtts://h:1", "", -1s, "/etc/key", true}};
+  facts.disk_free_bytes = 1;
+  facts.clock_offset = 5s;
+  facts.vip_assigned = facts.keepalived_runs = facts.peer_connected = false;
+  facts.problems.emplace(1, "pump: Cannot log in.");
+  CHECK(found(facts, "problems", Diagnosis::Level::warning, "pump"));
+  std::string submitted;
+  for (const Diagnosis& one : run_checks(facts))
+    if (one.is_submitted && one.level != Diagnosis::Level::ok)
+      submitted.append(one.check).append(" ");
+  CHECK(submitted == "kernel certificates ");
 }
 
 TEST_CASE("a proxy before a listener that asks local clients for no password is a warning") {
@@ -149,17 +146,6 @@ TEST_CASE("settings of the kernel that delay clients after a failover are a warn
   CHECK_FALSE(found(facts, "kernel", Diagnosis::Level::warning, "nf_conntrack_tcp_loose"));
   facts.kernel = {};
   CHECK_FALSE(found(facts, "kernel", Diagnosis::Level::ok, ""));
-}
-
-TEST_CASE("memory that is short is told, and if unknown nothing is said") {
-  Facts facts = sound_facts();
-  CHECK(found(facts, "memory", Diagnosis::Level::ok, "1.0 GB"));
-  facts.memory_pressure = "publishers";
-  CHECK(found(facts, "memory", Diagnosis::Level::warning, "not read from"));
-  facts.memory_pressure = "connections";
-  CHECK(found(facts, "memory", Diagnosis::Level::error, "new clients are refused"));
-  facts.memory_pressure = "";
-  CHECK_FALSE(found(facts, "memory", Diagnosis::Level::ok, ""));
 }
 
 TEST_CASE("a secret that others may read, that is missing or that cannot be seen is told") {

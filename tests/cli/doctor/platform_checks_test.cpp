@@ -46,7 +46,6 @@ TEST_CASE("a container with many faults gets no advice for a host") {
   facts.kernel.accept_queue = 128;
   facts.max_open_files = 1'024;
   facts.config->limits.max_connections = 5'000;
-  facts.connections = facts.connections_max = 100;
   const PlatformScope scope(Platform::container);
   CHECK(found(facts, "keepalived", Diagnosis::Level::error, "start its container"));
   CHECK(found(facts, "tickle", Diagnosis::Level::warning, "NET_RAW to the container"));

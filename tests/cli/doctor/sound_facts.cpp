@@ -27,10 +27,7 @@ Facts sound_facts() {
   facts.in_sync = true;
   facts.takeover.state = "ready";
   facts.max_open_files = 1'048'576;
-  facts.memory_pressure = "none";
-  facts.memory_max_bytes = 1'073'741'824;
   facts.net_raw = true;
-  facts.login_wait = 0ms;
   facts.vip_assigned = true;
   facts.peer_connected = true;
   facts.clock_offset = 3ms;
