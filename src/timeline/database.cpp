@@ -24,6 +24,10 @@ constexpr std::uint64_t kPagesPercent = 85;
 constexpr std::uint64_t kWalPercent = 2;
 constexpr std::uint64_t kTransactionPercent = 3;
 
+// One call deletes at most this many entries, and more only to make room for its own.
+constexpr std::size_t kDeletionsMax = 10'000;
+constexpr std::size_t kRowBytesMin = 16;
+
 // A client is noisy if it already has this many entries of the kind in the period before an entry.
 constexpr std::uint64_t kNoisyEntries = 3;
 constexpr Milliseconds kNoisyPeriod = 1h;
@@ -114,7 +118,8 @@ class Database::File {
   [[nodiscard]] const Result<void>& status() const { return sql_.status(); }
   [[nodiscard]] const Version& version() const { return version_; }
 
-  void append(std::span<const Entry> entries, Instant now) {
+  // Returns the number of entries that were committed, which is valid even after an error.
+  std::size_t append(std::span<const Entry> entries, Instant now) {
     begin_writing(now);
     for (Entry entry : entries) {
       std::uint64_t after = last_seen(version_, origin_);
@@ -127,6 +132,7 @@ class Database::File {
     }
     forget_old_origins();
     end_writing();
+    return committed_;
   }
 
   bool merge(ByteView batch, Instant now) {
@@ -300,6 +306,8 @@ class Database::File {
 
   void begin_writing(Instant now) {
     now_ = now;
+    applied_ = committed_ = 0;
+    deletions_left_ = kDeletionsMax;
     expiry_ = retention_.advance(now, limits_.age);
     sql_.run(
         fmt::format("PRAGMA wal_autocheckpoint = {}",
@@ -310,7 +318,7 @@ class Database::File {
   void end_writing() {
     for (const auto& [id, partition] : retention_.partitions()) {
       bool has_more = partition.bytes > 0;
-      while (has_more) has_more = delete_oldest(id, Instant{}, expiry_);
+      while (has_more && deletions_left_ > 0) has_more = delete_oldest(id, Instant{}, expiry_);
     }
     make_room();
     commit();
@@ -323,6 +331,7 @@ class Database::File {
     sql_.run("REPLACE INTO retention VALUES (0, ?, ?)", {short_hash(body), ByteView(body)});
     sql_.run("COMMIT");
     changed_bytes_ = 0;
+    if (status()) committed_ = applied_;
   }
 
   // Accounts for a changed row, and splits a large transaction so that the WAL stays small. Returns
@@ -336,6 +345,8 @@ class Database::File {
   }
 
   void apply(const Update& update) {
+    ++applied_;
+    deletions_left_ += 1 + update.entry.size() / kRowBytesMin;
     version_[update.origin] = update.sequence;
     sql_.run("REPLACE INTO origins VALUES (?, ?, ?)",
              {update.origin, update.sequence, update.active_at.ms});
@@ -364,7 +375,7 @@ class Database::File {
 
   void make_room() {
     const std::uint64_t pages_max = part_of_limit(kPagesPercent) / kPageBytes;
-    while (status() &&
+    while (status() && deletions_left_ > 0 &&
            sql_.run("PRAGMA page_count") > pages_max + sql_.run("PRAGMA freelist_count")) {
       const std::optional<PartitionId> partition = retention_.most_oversized();
       if (!partition) return;
@@ -392,6 +403,7 @@ class Database::File {
     }
     sql_.run("DELETE FROM entries WHERE id = ?", {id});
     if (sql_.run("SELECT changes()") == 0) report_damage("An index names a missing entry.");
+    --deletions_left_;
     commit_if_large(size);
     return true;
   }
@@ -404,6 +416,9 @@ class Database::File {
   Instant now_{};                    // The wall time of the current write.
   Instant expiry_{};                 // The current write deletes the entries before this time.
   std::uint64_t changed_bytes_ = 0;  // An estimate of the open transaction's size.
+  std::size_t applied_ = 0;          // The number of updates in the current write.
+  std::size_t committed_ = 0;        // The number of those updates that are committed.
+  std::size_t deletions_left_ = 0;
 };
 
 Database::Database(std::string directory, Limits limits)
@@ -442,12 +457,11 @@ Error Database::close_after(const Error& error) {
 }
 
 Result<void> Database::append(std::span<const Entry> entries, Instant now) {
-  const Result<bool> stored = with_file([&](File& file) {
-    file.append(entries, now);
-    return true;
-  });
-  if (!stored) return tl::unexpected(stored.error());
-  return {};
+  appended_ = 0;
+  const auto stored = with_file([&](File& file) { return appended_ = file.append(entries, now); });
+  if (stored) return {};
+  if (stored.error().cause == Error::Cause::damage) appended_ = 0;
+  return tl::unexpected(stored.error());
 }
 
 Result<Page> Database::query(const Query& query) {

@@ -45,8 +45,10 @@ class Database {
   void set_limits(Limits limits) { limits_ = limits; }  // They apply from the next write.
 
   // Stores this node's entries, if any, and deletes those beyond the limits. `now` is wall time.
-  // Writes about 10 KB even for one entry. After an error, some of the entries may be stored.
+  // Writes about 10 KB even for one entry. A large excess takes several calls to delete.
   Result<void> append(std::span<const Entry> entries, Instant now);
+  // Returns how many leading entries the last append() has stored, even if it then failed.
+  [[nodiscard]] std::size_t appended() const { return appended_; }
   Result<Page> query(const Query& query);
 
   Result<Version> version();
@@ -68,6 +70,7 @@ class Database {
   std::string directory_;
   Limits limits_;
   std::unique_ptr<File> file_;
+  std::size_t appended_ = 0;
 };
 
 }  // namespace tandemq::timeline

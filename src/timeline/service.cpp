@@ -211,8 +211,9 @@ class Service::Worker {
   bool store(Backlog& backlog) {
     for (std::uint64_t next = 0, end = backlog.next_number(); next < end && !backlog.empty();) {
       const std::vector<Entry> slice = backlog.slice(next);
-      if (!on_disk([&] { return database_->append(slice, wall_now()); })) return false;
-      backlog.remove_before(next);
+      const Result<void> stored = on_disk([&] { return database_->append(slice, wall_now()); });
+      backlog.remove_before(next - slice.size() + database_->appended());
+      if (!stored) return false;
       shared_.stored_until = wall_now();
       may_have_news_ = true;
     }

@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <array>
+#include <csignal>
 #include <filesystem>
 #include <random>
 #include <set>
 
 #include <doctest/doctest.h>
+#include <sys/resource.h>
 
 namespace tandemq::timeline::database_test {
 namespace {
@@ -268,6 +270,26 @@ TEST_CASE("a damaged timeline is set aside, invents nothing, and is refilled by 
     }
   }
   CHECK(detected == files.size() - 1);  // No query reads the page with the map for auto_vacuum.
+}
+
+TEST_CASE("a timeline on a full disk says how many entries it has stored, and keeps them") {
+  Fixture node(kSmall);
+  const Entries entries = series({.at = kStart}, 200, 1'900);
+  rlimit before{};
+  REQUIRE(::getrlimit(RLIMIT_FSIZE, &before) == 0);
+  const rlimit small{100'000, before.rlim_max};
+  const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  ::setrlimit(RLIMIT_FSIZE, &small);
+  const Result<void> stored = node.database->append(entries, kStart);
+  ::setrlimit(RLIMIT_FSIZE, &before);
+  std::signal(SIGXFSZ, handler);
+
+  REQUIRE_FALSE(stored.has_value());
+  CHECK(stored.error().cause == Error::Cause::system);
+  const auto appended = static_cast<std::ptrdiff_t>(node.database->appended());
+  CHECK(appended > 0);
+  node.append(Entries(entries.begin() + appended, entries.end()));
+  CHECK(node.query().entries == entries);
 }
 
 TEST_CASE("a timeline that is in use is not damaged, and a deleted one is reported") {
