@@ -74,8 +74,8 @@ def test_a_code_opens_one_session_that_outlives_the_node(consoles, tmp_path):
                    "the gap to be noted")
     gap = moved.call("status")[1]["failover"]["last_takeover"]
     assert 0 < gap["downtime_ms"] < (time.monotonic() - began + 1) * 1000
-    assert [row["downtime_ms"] for row in moved.call("events")[1] if "downtime_ms" in row] == [
-        gap["downtime_ms"]]
+    assert [row["downtime_ms"] for row in moved.call("events")[1]
+            if "downtime_ms" in row and row["node"] == second.name] == [gap["downtime_ms"]]
     first.launch()
 
 

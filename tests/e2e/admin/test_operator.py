@@ -15,8 +15,12 @@ from support.paths import CTL
 from support.wait import wait_until
 
 
+def own_steps(node):
+    return [row for row in events(node, "--kind=role") if row["node"] == node.name and "to" in row]
+
+
 def steps(node):
-    return [(row["from"], row["to"], row["event"]) for row in events(node, "-n", "100")]
+    return [(row["from"], row["to"], row["event"]) for row in own_steps(node)]
 
 
 def test_the_status_says_why_a_node_has_its_role_and_what_it_would_do(pair):
@@ -54,46 +58,27 @@ def test_events_are_kept_across_lives_and_restarts(pair):
     one.until(lambda: role_of(old) == "insync", "the old primary to follow")
     took = steps(new)
     at = took.index(("insync", "claiming", "primary gone"))
-    assert took[at + 1:at + 3] == [("claiming", "promoting", "confirmed"),
-                                   ("promoting", "solo", "serving")]
+    assert own_steps(new)[at + 1]["code"] == "took_over"
     history = steps(old)
     assert history[0] == ("", "reconciling", "started")
     assert ("promoting", "solo", "serving") in history  # Before it was killed,
     assert history.count(("", "reconciling", "started")) == 2  # and it has come back.
     assert history[-1][1] in ("syncing", "insync")
-    terms = [row["term"] for row in events(old, "--limit=100")]
+    terms = [row["term"] for row in own_steps(old)]
     assert terms == sorted(terms) and terms[-1] > terms[0]
-    assert all(row["reason"] and row["at"] > 0 for row in events(old))
+    assert all(row["reason"] and row["at"] > 0 for row in own_steps(old))
     assert len(events(old, "-n", "2")) == 2
 
 
-def test_a_damaged_file_of_events_is_no_reason_not_to_start(pair):
-    one = pair()
-    one.await_sync()
-    node = one.standby
-    node.stop()
-    path = node.data("role.events")
-    text = bytearray(path.read_bytes())
-    text[30] ^= 1
-    path.write_bytes(bytes(text) + b"half a line")
-    node.launch()
-    one.until(lambda: role_of(node) == "insync", "the standby to be in sync")
-    assert node.says("role.events was damaged: 2 of its lines cannot be used") == 1
-    assert steps(node)[-1][1] in ("syncing", "insync")
-    node.stop()
-    node.launch()
-    assert node.says("was damaged") == 1
-
-
-def test_a_damaged_tail_of_another_life_does_not_hide_what_comes_later(daemon):
+def test_damaged_files_about_the_last_run_are_no_reason_not_to_start(daemon):
     one = daemon()
     one.stop()
-    (one.directory / "data" / "role.events").write_bytes(b"\0" * 100)
+    for name in ("role.events", "roster", "probe"):
+        (one.directory / "data" / name).write_bytes(b"\0" * 100)
     one.start()
-    ctl = Ctl(one.directory / "admin.sock")
     wait_until(lambda: one.ask("status"), "the admin socket", one.text)
-    rows = ctl.rows("events")
-    assert [(row["event"], row["to"]) for row in rows] == [("started", "solo")]
+    codes = [row["code"] for row in one.ask_rows("events", kind="role") if row["code"] != "frozen"]
+    assert codes == ["started", "stopped", "started"]
 
 
 def waiting(node, *words):
@@ -213,7 +198,7 @@ def test_events_of_a_broker_alone_and_its_settings_are_there_too(daemon):
     one = daemon()
     ctl = Ctl(one.directory / "admin.sock")
     wait_until(lambda: one.ask("status"), "the admin socket", one.text)
-    assert [row["event"] for row in ctl.rows("events")] == ["started"]
+    assert [row["event"] for row in ctl.rows("events") if "event" in row] == ["started"]
     assert run_health(one, "--serving").returncode == 0
     assert "Nothing was compared: no standby is connected" in ctl.refused("verify", code=2)
 

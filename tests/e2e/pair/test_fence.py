@@ -38,7 +38,8 @@ def fence(tmp_path):
 
 def fenced(node):
     """The events of its fences."""
-    return [row for row in events(node, "-n", "100") if row["event"] == "fence"]
+    return [row for row in events(node, "--kind=role")
+            if (row["node"], row["code"]) == (node.name, "fenced")]
 
 
 @pytest.mark.also_without_net_threads

@@ -9,6 +9,10 @@ from support.followed import Sites
 
 pytestmark = pytest.mark.once
 
+# A node of a pair of version 1.0.0 writes this file.
+ROLE_EVENTS = ("tandemq role events 1\n60207165e82f0b5f\t"
+               "1798559922188\t0\t\tstarted\treconciling\tit has no primary yet\n")
+
 
 def contents(node):
     return {path: path.read_bytes() for path in node.data("").rglob("*") if path.is_file()}
@@ -29,6 +33,7 @@ def test_no_member_starts_as_a_single_broker_until_the_operator_says_so(tmp_path
         for node in (a, b, sites.far):
             if not has_mark:
                 node.data("membership").unlink()
+                node.data("role.events").write_text(ROLE_EVENTS)
             data_dir, before = f"--data.dir={node.data('')}", contents(node)
             for words in ((), ("--repair",), ("--check-config",), ("--cluster.id=other",)):
                 done = run_daemon(data_dir, *words)

@@ -19,7 +19,8 @@ def test_a_crash_shows_in_the_status_and_the_events_until_an_orderly_restart(dae
     assert broker.ask("health")["ready"]
     broker.stop()
     broker.start()
-    assert ["crash" in str(row) for row in broker.ask_rows("events")] == [False, True, False]
+    starts = [row for row in broker.ask_rows("events") if row["code"] == "started"]
+    assert ["crash" in row["text"] for row in starts] == [False, True, False]
     assert not broker.problem("unclean_start")
 
 

@@ -3,6 +3,7 @@ docs/internals/soak.md describes the faults and the criteria."""
 
 import argparse
 import contextlib
+import json
 import os
 import pathlib
 import random
@@ -12,13 +13,14 @@ import tempfile
 import time
 import traceback
 
-from soak import report
+from soak import report, truth
 from soak.chores import Chores
 from soak.faults import KINDS, NODE, PRIMARY, WITNESS_KINDS, Faults, schedule
 from soak.ledger import Ledger
 from soak.load import AT_PAIR, BRIDGED, USERS, Load
-from soak.plant import FOLLOWER, PACKAGES, Failure, Plant
+from soak.plant import FOLLOWER, OFFICE, PACKAGES, Failure, Plant
 from soak.resources import SAMPLES_MIN, WARM_UP_S, Resources
+from support.alert_servers import Webhook
 from support.packages import built_package
 from support.paths import ROOT
 
@@ -37,6 +39,8 @@ class Soak:
         self.resources = Resources()
         self.expects_trend = False  # Set if the last quarter was long enough to judge the primary.
         self.outcomes = []
+        self.verdicts = []  # On the timeline; see truth.py.
+        self.hook = plant.stack.enter_context(contextlib.closing(Webhook(OFFICE)))
         self.began = time.monotonic()
 
     def age_s(self):
@@ -45,7 +49,9 @@ class Soak:
     def run(self, kinds, count, interval_s):
         first, third, last = schedule(kinds, count, self.dice)
         count = len(first) + len(third) + len(last)
+        self.plant.ctl(self.plant.primary(), "alert", "set", f"--webhook={self.hook.url}")
         self.load.start()
+        loaded_at = time.time()
         for index, kind in enumerate(first + third + last):
             is_second_half = index >= len(first)
             self.faults.keeps_primary = index >= count - len(last)
@@ -60,7 +66,17 @@ class Soak:
             self._play(kind, count, spares_a=is_second_half)
         self.plant.pause(count * interval_s - self.age_s())
         self.expects_trend = (len(last) - 2 * SAMPLES_MIN) * interval_s > WARM_UP_S
+        self._judge_timeline(loaded_at)
         self._lose_site()
+
+    def _judge_timeline(self, since):
+        rows = self.plant.ctl(self.plant.primary(), "--json", "events", "--limit=100000",
+                              "--kind=outage,problem,alert").splitlines()
+        events = [row for row in map(json.loads, rows) if row["at"] >= since * 1000]
+        delivered = {(alert.get("kind"), alert["subject"])
+                     for post in self.hook.posts for alert in post["alerts"]}
+        gaps = [gap for gap in self.load.stopwatch.gaps if gap[0] >= since]
+        self.verdicts = truth.judge_outages(events, gaps) + truth.judge_warnings(events, delivered)
 
     def _node_with(self, role):
         primary = self.plant.primary()
@@ -121,6 +137,7 @@ class Soak:
 
     def findings(self):
         return [*self.ledger.violations, *(f"a crash: {line}" for line in self.plant.crashes()),
+                *(line for is_true, line in self.verdicts if not is_true),
                 *self.resources.findings(self.expects_trend)]
 
 

@@ -5,6 +5,7 @@ import contextlib
 import os
 import pathlib
 
+from soak.clients import Probe
 from soak.plant import SINKS, TLS_PORT
 from support import kafka_remote
 from support.netns import VIP, address
@@ -15,6 +16,7 @@ PRIMARY, STANDBY = "primary", "standby"
 NONE, NODE, ANY = range(3)
 OUTAGE_S = (4, 15)
 DAMAGE_BYTES = 64
+QUEUE_MAX = 20_000  # All devices fill it in 200 s. The offline shift gets a quarter of that.
 # Faults of the standby in the last quarter. A primary doubles its delay in readmitting a standby
 # each time that it drops out, so more of them would fill the quarter with waiting.
 DROPOUTS_MAX = 3
@@ -175,6 +177,23 @@ class Faults:
             finally:
                 self.plant.postgres.start()
 
+    # --- queues
+
+    def fill_queue(self, node):
+        plant, site = self.plant, self.load.pair
+        name = f"historian-{self.dice.randrange(10_000)}"
+        self.load.change_shifts()
+        self.load.await_delivery()
+        before = node.status()["max_queued_messages"]
+        plant.ctl(node, "config", "set", "limits.max_queued_messages", str(QUEUE_MAX), "--force")
+        with Probe(site) as probe:
+            assert probe.log_in("auditor", site.passwords["auditor"], session=name)
+            probe.subscribe("hall/#")
+        plant.until(lambda: "queue_full" not in {
+            row.get("kind") for row in node.ask("problems", subject=name)}, "the queue to fill")
+        plant.ctl(node, "sessions", "delete", name, "--force")
+        plant.ctl(node, "config", "set", "limits.max_queued_messages", str(before))
+
     # --- disks
 
     def _damage(self, node, pattern):
@@ -257,6 +276,7 @@ KINDS = (
     Kind("remote site unreachable", Faults.block_remote_site, PRIMARY, NONE, keeps_primary=True),
     Kind("Kafka unreachable", Faults.block_kafka, PRIMARY, NONE, keeps_primary=True),
     Kind("PostgreSQL killed", Faults.kill_postgres, PRIMARY, NONE, keeps_primary=True),
+    Kind("queue fills", Faults.fill_queue, PRIMARY, ANY),  # ANY: not while memory is sampled.
     Kind("primary's WAL damaged", Faults.damage_wal, PRIMARY, NODE),
     Kind("standby's WAL damaged", Faults.damage_wal, STANDBY, NODE, keeps_primary=True),
     Kind("primary's table damaged", Faults.damage_table, PRIMARY, NODE),

@@ -9,7 +9,8 @@ import traceback
 
 from soak.clients import Probe, Publisher, Site, Subscriber
 from soak.ledger import number_of, payload_of
-from soak.plant import OFFICE
+from soak.plant import OFFICE, TLS_PORT
+from soak.truth import Stopwatch
 from support import wire
 from support.netns import VIP
 
@@ -35,6 +36,8 @@ class Load:
         self.plant, self.ledger, self.dice = plant, plant.ledger, random.Random(seed)
         self.pair = Site(VIP, plant.trust, plant.passwords)
         self.remote = Site(OFFICE, plant.trust, plant.remote_passwords)
+        self.stopwatch = Stopwatch(lambda: asyncio.open_connection(VIP, TLS_PORT, ssl=plant.trust),
+                                   user="auditor", password=plant.passwords["auditor"])
         self.database_lock = threading.Lock()  # Hold it while PostgreSQL is down.
         self.publishes, self.ends = threading.Event(), threading.Event()
         self.publishers = []
@@ -86,7 +89,7 @@ class Load:
 
     async def _run_clients(self):
         work = [*(one.stay_connected(self.dice) for one in (*self.publishers, *self.subscribers)),
-                *map(self._measure, self.publishers)]
+                *map(self._measure, self.publishers), self.stopwatch.run()]
         tasks = list(map(asyncio.create_task, work))
         while not self.ends.is_set():
             for task in (await asyncio.wait(tasks, timeout=1,

@@ -55,6 +55,7 @@ def page(soak, failures):
     parts = ([f"{len(soak.outcomes)} faults in {clock(soak.age_s()).strip()} minutes, "
               f"seed {soak.seed}", f"Meanwhile: {chores}"],
              _faults(soak.outcomes), _messages(soak.ledger), _resources(soak.resources),
+             ["The timeline:", *(f"  {line}" for _, line in soak.verdicts)],
              [f"FAILED: {text}" for text in failures[:20]] or [
                  "PASSED: nothing acknowledged was lost, no QoS 2 message was duplicated, no "
                  "revoked right returned,\nand no operator was needed."])

@@ -64,7 +64,7 @@ class MailServer:
 class Webhook:
     """Keeps the JSON of each POST if `status` is 200, and counts each GET as a heartbeat."""
 
-    def __init__(self):
+    def __init__(self, host="127.0.0.1"):
         self.posts, self.heartbeats, self.status = [], 0, 200
         hook = self
 
@@ -88,8 +88,8 @@ class Webhook:
             def log_message(self, *_):
                 pass
 
-        self._server = http.server.HTTPServer(("127.0.0.1", free_port()), Handler)
-        self.url = f"http://127.0.0.1:{self._server.server_port}/hooks/s3cret"
+        self._server = http.server.HTTPServer((host, free_port()), Handler)
+        self.url = f"http://{host}:{self._server.server_port}/hooks/s3cret"
         threading.Thread(target=self._server.serve_forever, args=(0.05,), daemon=True).start()
 
     def events(self):

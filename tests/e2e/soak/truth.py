@@ -1,0 +1,82 @@
+"""Compares the pair's timeline with what a client and a webhook have seen. Times are wall time in
+seconds, which all machines share."""
+
+import asyncio
+import contextlib
+import itertools
+import time
+
+from support import wire
+
+PROBE_S = 0.025
+GAP_MIN_S = 3 * PROBE_S
+GIVE_UP_S = 1
+UNREPORTED_MAX_S = 2  # A longer gap must be in the timeline.
+WARNINGS = {"queue_full": "queue_near_limit", "disk_full": "disk_filling"}
+
+
+class Stopwatch:
+    """A client that pings every PROBE_S. Without a response it connects as often, in parallel, so
+    that no timeout of TCP adds to a gap. `dial` returns an asyncio reader and writer."""
+
+    def __init__(self, dial, **login):
+        self.dial, self.login = dial, login
+        self.gaps = []  # The start and the end of each.
+        self.served_at, self.newest = None, 0
+
+    async def run(self):
+        async with asyncio.TaskGroup() as attempts:
+            for number in itertools.count():
+                if not self.served_at or time.time() - self.served_at > 2 * PROBE_S:
+                    attempts.create_task(self._ping(number))
+                await asyncio.sleep(PROBE_S)
+
+    async def _ping(self, number):
+        with contextlib.suppress(OSError, EOFError), contextlib.ExitStack() as stack:
+            reader, writer = await asyncio.wait_for(self.dial(), GIVE_UP_S)
+            stack.callback(writer.transport.abort)
+            request = wire.connect(f"tandemq-drill-soak-{number}", wire.V311, **self.login)
+            response = b"\x20\x02\x00\x00"
+            while number >= self.newest:
+                writer.write(request)
+                if await asyncio.wait_for(reader.readexactly(len(response)), GIVE_UP_S) != response:
+                    return
+                now = time.time()
+                if self.served_at and now - self.served_at > GAP_MIN_S:
+                    self.gaps.append((self.served_at, now))
+                self.served_at, self.newest = now, max(self.newest, number)
+                request, response = wire.pingreq(), b"\xd0\x00"
+                await asyncio.sleep(PROBE_S)
+
+
+def judge_outages(events, gaps):
+    """Returns whether the report is true, and a line, for each outage and each unreported gap."""
+    verdicts, unreported = [], set(gaps)
+    for row in (row for row in events if "downtime_ms" in row):
+        start, reported = row["at"] / 1000, row["downtime_ms"] / 1000
+        near = {gap for gap in gaps if gap[0] <= start + reported + PROBE_S and gap[1] >= start}
+        unreported -= near
+        measured = max((end - begin for begin, end in near), default=0)
+        verdicts.append((abs(reported - measured) <= max(0.1 * measured, 0.2),
+                         f"outage at {_clock(start)} ({row['code']}): {reported:.2f} s reported, "
+                         f"{measured:.2f} s measured"))
+    return verdicts + [(False, f"outage at {_clock(begin)}: {end - begin:.2f} s, not reported")
+                       for begin, end in sorted(unreported) if end - begin > UNREPORTED_MAX_S]
+
+
+def judge_warnings(events, delivered):
+    """Returns the same for each queue or disk that has filled. `delivered` has the kind and subject
+    of each alert that has reached the webhook."""
+    verdicts = []
+    for row in (row for row in events if row["kind"] == "problem" and row["code"] in WARNINGS):
+        wanted = (WARNINGS[row["code"]], row["subject"])
+        is_warned = wanted in delivered and any(
+            one["kind"] == "alert" and (one["code"], one["subject"]) == wanted
+            and one["at"] < row["at"] for one in events)
+        verdicts.append((is_warned, f"{row['code']} of {row['subject']} at "
+                         f"{_clock(row['at'] / 1000)}: {'an' if is_warned else 'no'} alert first"))
+    return verdicts
+
+
+def _clock(at):
+    return time.strftime("%H:%M:%S", time.gmtime(at))
