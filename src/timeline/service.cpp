@@ -90,12 +90,14 @@ struct Service::Shared {
 
   // Adds the entries that are only in memory to the result of the database.
   Result<Page> with_unstored(Lock& lock, const Query& query, Result<Page> page) {
-    if (!page) {
-      const Instant since =
-          std::max({stored_until, rare.complete_since(), routine.complete_since()});
-      if (query.until < since) return failure("The timeline is unreadable. {}", page.error().text);
-      page = Page{{}, false, since};
-    }
+    if (!page && query.until < stored_until)
+      return failure("The timeline is unreadable. {}", page.error().text);
+    if (!page) page = Page();
+    Instant& since = page->complete_since;
+    if (since == Instant{}) since = stored_until;  // The file is unreadable, or still empty.
+    since = std::max(since, rare.complete_since());
+    if (query.kinds.empty() || std::ranges::any_of(query.kinds, is_about_client))
+      since = std::max(since, routine.complete_since());
     std::vector<Entry>& entries = page->entries;
     const std::size_t stored = entries.size();
     for (const Entry* const samples : {&own_samples, &peer_samples})
@@ -160,7 +162,9 @@ class Service::Worker {
         shared_.has_work.wait_for(lock_, std::min(due, now + 1h) - now);
       }
     }
-    if (store(shared_.rare)) store(shared_.routine);
+    for (Backlog* const backlog : {&shared_.rare, &shared_.routine})
+      while (!backlog->empty())
+        if (!store_slice(*backlog)) break;
     lock_.unlock();
     database_.reset();
     lock_.lock();
@@ -198,26 +202,26 @@ class Service::Worker {
                     peer_ && may_have_news_ ? batch_at_ : Instant::never());
   }
 
+  // A round stores one slice of each backlog, so that a flood holds up no rare event and no query.
   void run_round() {
-    if (!store(shared_.rare)) return;
+    if (!store_slice(shared_.rare)) return;
     if (!shared_.routine.empty() && steady_now() >= routine_at_) {
-      routine_at_ = steady_now() + kWriteInterval;
-      if (!store(shared_.routine)) return;
+      if (!store_slice(shared_.routine)) return;
+      if (shared_.routine.empty()) routine_at_ = steady_now() + kWriteInterval;
     }
     if (receive() && send()) shared_.error.clear();
   }
 
   // The next three functions return false after an error.
-  bool store(Backlog& backlog) {
-    for (std::uint64_t next = 0, end = backlog.next_number(); next < end && !backlog.empty();) {
-      const std::vector<Entry> slice = backlog.slice(next);
-      const Result<void> stored = on_disk([&] { return database_->append(slice, wall_now()); });
-      backlog.remove_before(next - slice.size() + database_->appended());
-      if (!stored) return false;
-      shared_.stored_until = wall_now();
-      may_have_news_ = true;
-    }
-    return true;
+  bool store_slice(Backlog& backlog) {
+    std::uint64_t next = 0;
+    const std::vector<Entry> slice = backlog.slice(next);
+    if (slice.empty()) return true;
+    const Result<void> stored = on_disk([&] { return database_->append(slice, wall_now()); });
+    backlog.remove_before(next - slice.size() + database_->appended());
+    if (database_->appended() > 0) shared_.stored_until = wall_now();
+    may_have_news_ = true;
+    return stored.has_value();
   }
 
   bool receive() {

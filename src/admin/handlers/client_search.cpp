@@ -36,6 +36,8 @@ std::vector<std::string> gap_notes(const AdminContext& admin, const timeline::Qu
   if ((query.since == Instant() ? query.until : query.since) < page.complete_since)
     notes.push_back(fmt::format("The answer is incomplete: the timeline only goes back to {}.",
                                 format_time(page.complete_since)));
+  if (const std::string problem = admin.timeline_service.problem(); !problem.empty())
+    notes.push_back("The answer may be incomplete. " + problem);
   if (!query.subject && !query.topic) return notes;
   timeline::Query wider = query;
   wider.limit = kGapEntriesMax;

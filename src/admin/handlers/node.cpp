@@ -103,6 +103,9 @@ Result<RowSource> list_samples(const AdminContext& admin, const Json& arguments)
   }
   auto samples = read_samples(admin, *period);
   if (!samples) return tl::unexpected(samples.error());
+  if (const std::string problem = admin.timeline_service.problem();
+      samples->empty() && !problem.empty())
+    return failure("The timeline has no samples for this period. " + problem);
   std::vector<Json> rows;
   for (const auto& [sample, gap] :
        timeline::chart_of(std::move(*samples), arguments.value("rows", kRows))) {

@@ -23,7 +23,8 @@ def nodes(tmp_path):
 
 
 def changes(node, *words):
-    return [row for row in ctl_of(node).rows("events", "--kind=change", *words) if "kind" in row]
+    return [row for row in ctl_of(node).rows("events", "--kind=change", *words)
+            if row.get("kind") == "change"]
 
 
 def await_changes(pair, wanted):
