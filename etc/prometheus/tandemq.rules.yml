@@ -143,7 +143,7 @@ groups:
           summary: "{{ $labels.pair }}: {{ $value }} settings differ between the nodes"
           description: >-
             After a failover, clients would get different users, access rules or limits. To see which
-            settings and files differ, run: tandemqctl doctor
+            settings and files differ, run: tandemqctl problems
 
       - alert: TandemqConnectionsNearLimit
         expr: tandemq_connections / tandemq_connections_max > 0.85
@@ -153,7 +153,7 @@ groups:
           summary: "{{ $labels.pair }}: the connection limit is almost reached"
           description: >-
             {{ $value | humanizePercentage }} of all connections are in use. At 100 %, new clients
-            are refused. To see what sets the limit, run: tandemqctl doctor
+            are refused. To see what sets the limit, run: tandemqctl problems
 
       # tandemq_filling_queues knows the limits of a queue, in messages and in bytes.
       - alert: TandemqQueueNearLimit
@@ -166,7 +166,27 @@ groups:
           summary: "{{ $labels.pair }}: the queue of a client is more than 80 % full"
           description: >-
             The deepest queue has {{ $value }} messages. A full queue drops messages or blocks
-            publishers, according to limits.queue_full. To see the clients, run: tandemqctl doctor
+            publishers, according to limits.queue_full. To see the clients, run: tandemqctl problems
+
+      # The broker forecasts these from the recent growth.
+      - alert: TandemqSoonFull
+        expr: group by (pair, kind) (tandemq_problems{kind=~"disk_filling|queue_near_limit"} > 0)
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: a queue or a disk will soon be full ({{ $labels.kind }})"
+          description: >-
+            Messages will then be refused or dropped. To see which queue or disk it is, and how much
+            time is left, run: tandemqctl problems
+
+      - alert: TandemqClientsMissing
+        expr: tandemq_problems{kind="clients_missing"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: clients have not returned after an outage"
+          description: >-
+            They were connected before the outage, and may be unable to reconnect. To see which
+            clients they are, run: tandemqctl problems
 
       # increase() misses the drops between the start of a node and its first scrape.
       - alert: TandemqMessagesDropped
@@ -199,7 +219,7 @@ groups:
           summary: "{{ $labels.pair }}: memory is short"
           description: >-
             The heaviest publishers have to wait. If that is not enough, new clients are refused. To
-            see what helps, run: tandemqctl doctor
+            see what helps, run: tandemqctl problems
 
       - alert: TandemqDiskLow
         expr: tandemq_disk_free_bytes < 2 * tandemq_disk_low_bytes

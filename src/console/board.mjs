@@ -24,6 +24,7 @@ const PAIRS = `group by (pair) (max_over_time(${one('up', 'job="tandemq"')}[1d])
 const PRIMARY = `(${one('tandemq_role', 'role="primary"')} == 1)`;
 const PRIMARIES = `count by (pair) ${PRIMARY}`;
 const SINGLE = `(${PRIMARIES} unless ${least('tandemq_peer_connected')})`;
+const PROBLEMS = `max by (pair, kind) (${one('tandemq_problems')})`;  // Both nodes know some.
 // One node can report that a flag is 0. A 1 needs both nodes, exactly one of which is the primary.
 const agreed = (flag) => `${flag} == 0 or (${flag} and ${PRIMARIES} == 1 `
   + `and count by (pair) (${one('tandemq_peer_connected')} == 1) > 1)`;
@@ -89,7 +90,7 @@ export const board = new DashboardBuilder('tandemq')
     `max by (pair) (${one('tandemq_connections')} / ${one('tandemq_connections_max')})`,
     [[0, 'green'], [0.85, 'red']]).unit('percentunit'))
   .withPanel(stat('Problems', 'To see clients, causes and remedies, run: tandemqctl problems',
-    `sum by (pair) (${one('tandemq_problems')})`, [[0, 'green'], [1, 'orange']]))
+    `sum by (pair) (${PROBLEMS}) and ${PRIMARIES}`, [[0, 'green'], [1, 'orange']]))
   .withPanel(stat('Lost in 24 hours', 'Deliveries that did not happen because a queue or a disk was '
     + 'full. To see them, run: tandemqctl drops', LOST, [[0, 'green'], [1, 'red']]).decimals(0))
 
@@ -113,7 +114,7 @@ export const board = new DashboardBuilder('tandemq')
   .withPanel(chart('Messages not delivered', 'To see clients and topics, run: tandemqctl drops',
     'mps', ['{{reason}}', `${total('tandemq_messages_dropped_total', 'pair, reason')} > 0`]))
   .withPanel(chart('Problems by kind', 'To see what to do, run: tandemqctl problems', 'short',
-    ['{{kind}}', `${one('tandemq_problems')} > 0`]))
+    ['{{kind}}', `${PROBLEMS} > 0`]))
   .withPanel(chart('Bridges: waiting messages', 'Messages that the other site has not acknowledged.',
     'short', ['{{bridge}}', one('tandemq_bridge_queued_messages')]))
 

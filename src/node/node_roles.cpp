@@ -275,7 +275,11 @@ CoreStats Node::stats() const {
   stats.net = server_->stats();
   stats.alert_channels = alerts_.channels();
   if (primary_) stats.broker = inspect_status(primary_->broker().context(), clock_.now());
-  if (!primary_ && data_.state)
+  if (primary_) return stats;
+  for (std::size_t i = 0; i < kProblemKinds; ++i)
+    if (const auto kind = static_cast<ProblemKind>(i); is_about_machine(kind))
+      stats.own_problems[i] = data_.notes.problems.is_open(kind, config_.node_id) ? 1 : 0;
+  if (data_.state)
     for (const BridgeSettings& bridge : bridges_in_force(*data_.state, config_.cluster_id))
       stats.idle_bridges.emplace_back().status.name = bridge.name;
   return stats;

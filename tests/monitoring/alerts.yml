@@ -106,6 +106,20 @@ tests:
         eval_time: 6m
         exp_samples: []
 
+  - name: a forecast raises one alert at once, and missing clients raise one after five minutes
+    interval: 15s
+    input_series:
+      - {series: 'tandemq_problems{instance="a", kind="disk_filling"}', values: 1x8 0x31}
+      - {series: 'tandemq_problems{instance="b", kind="disk_filling"}', values: 1x8 0x31}
+      - {series: 'tandemq_problems{instance="a", kind="clients_missing"}', values: 1x40}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20s
+        exp_samples: [{labels: '{alertname="TandemqSoonFull"}', value: 1}]
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="TandemqClientsMissing"}', value: 1}]
+
   # The nodes lose each other at minute 5, and meet again at 10.
   - name: both nodes lead
     interval: 15s

@@ -305,9 +305,6 @@ void add_limits(MetricsPage& page, const StatusReport& broker) {
     page.counter("limit_hits_total", "Times that a limit was reached, by the limit.",
                  broker.limit_hits[i], {"limit", std::string(name(static_cast<Limit>(i)))});
   for (std::size_t i = 0; i < kProblemKinds; ++i)
-    page.gauge("problems", "Open problems, by kind; see 'tandemqctl problems'.", broker.problems[i],
-               {"kind", std::string(rule_of(static_cast<ProblemKind>(i)).name)});
-  for (std::size_t i = 0; i < kProblemKinds; ++i)
     page.counter("problems_seen_total", "Occurrences of problems, by kind.",
                  broker.problems_seen[i],
                  {"kind", std::string(rule_of(static_cast<ProblemKind>(i)).name)});
@@ -318,6 +315,12 @@ void add_limits(MetricsPage& page, const StatusReport& broker) {
              "clients are refused, too.",
              broker.pressure);
   page.gauge("paused_publishers", "Publishers paused for lack of memory.", broker.publishers_held);
+}
+
+void add_problem_counts(MetricsPage& page, const Problems::Counts& open) {
+  for (std::size_t i = 0; i < kProblemKinds; ++i)
+    page.gauge("problems", "Open problems, by kind; see 'tandemqctl problems'.", open[i],
+               {"kind", std::string(rule_of(static_cast<ProblemKind>(i)).name)});
 }
 
 void add_alerts(MetricsPage& page, const std::vector<AlertChannelStatus>& channels) {
@@ -456,6 +459,8 @@ std::string metrics_text(const NodeStats& node, const CommitTimings& timings) {
                node.audit_lines);
   page.counter("audit_lost_total", "Lines of the audit trail that were lost.", node.audit_lost);
   if (!node.core) return page.text();
+  add_problem_counts(page,
+                     node.core->broker ? node.core->broker->problems : node.core->own_problems);
   // A standby exports the primary's counters as 0. Prometheus needs that sample to see the increase
   // between a takeover and the next scrape.
   if (!node.core->broker) page.omit_gauges();

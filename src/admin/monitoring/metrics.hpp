@@ -76,6 +76,7 @@ struct CoreStats {
   std::vector<AlertChannelStatus> alert_channels{};
   std::uint64_t set_aside_messages = 0;      // See DivergedService::open_messages().
   std::vector<BridgeReport> idle_bridges{};  // On a standby, the bridges with only their names.
+  Problems::Counts own_problems{};           // On a standby, the open problems of its machine.
 };
 
 struct NodeStats {

@@ -271,7 +271,9 @@ TEST_CASE("a standby exports each counter that it will have as the primary") {
   node.core->broker.reset();
   node.core->followers.reset();
   node.core->idle_bridges.swap(node.bridges);
+  node.core->own_problems[static_cast<std::size_t>(ProblemKind::no_backup)] = 1;
   const auto standby = samples(node);
+  CHECK(standby.at("tandemq_problems{kind=\"no_backup\"}") == 1);
   for (const auto& sample : samples(complete())) {
     CAPTURE(sample.first);
     if (sample.first.find("_total") != std::string::npos) CHECK(standby.contains(sample.first));

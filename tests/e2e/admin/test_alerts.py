@@ -116,7 +116,7 @@ def test_a_switchover_is_silent_and_what_goes_wrong_is_not(pair, tmp_path):
         for _ in range(90):
             clients[0].publish("t", "x", 1)
         one.standby.kill()
-        wrong = {"ConnectionsNearLimit", "QueueNearLimit", "NodeDown", "NoFailover"}
+        wrong = {"ConnectionsNearLimit", "QueueNearLimit", "SoonFull", "NodeDown", "NoFailover"}
         prometheus.await_alerts(*wrong)
 
         for client in clients:
