@@ -41,7 +41,9 @@ std::string plain_reason(std::string_view cause) {
 
 void record_visit(const Step& step, const Connection& connection, timeline::Kind kind,
                   std::string code, std::string_view text) {
-  if (connection.origin->address == kAdminClientAddress) return;
+  if (connection.origin->address == kAdminClientAddress ||
+      connection.client_id.starts_with(kDrillClientPrefix))
+    return;
   timeline::Entry entry{.at = step.now,
                         .kind = kind,
                         .subject = excerpt(connection.client_id),
@@ -103,8 +105,7 @@ void report_closed(Step& step, const Connection& connection, std::optional<Reaso
     step.record_event(HistoryKind::suspended, connection.session, {}, cause);
     record_visit(step, connection, timeline::Kind::disconnected, closing_code(reason),
                  plain_reason(cause));
-  } else if (!connection.client_id.empty() &&
-             !connection.client_id.starts_with(kDrillClientPrefix)) {
+  } else if (!connection.client_id.empty()) {
     record_visit(step, connection, timeline::Kind::refused, closing_code(reason),
                  fmt::format("{}{} (from {})", reason ? "" : "The login was not completed: ", cause,
                              connection.origin->address));
