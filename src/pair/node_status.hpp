@@ -95,7 +95,6 @@ struct TakeoverStatus {    // See OutageWatch::Outage.
   std::int64_t at_ms = 0;  // The end of the outage.
   Milliseconds downtime{};
   std::string text{};
-};  // See failover::RoleEvent.
 };
 
 struct FailoverStatus {
