@@ -67,7 +67,8 @@
 //       command table, or 'ago'. `wide` wraps long text; a phone omits `minor` columns. `search` is the
 //       placeholder. The broker searches, sorts and limits if the command has the arguments `search`,
 //       `sort` and `limit`. actions(row) returns buttons. `empty` has the properties of <Empty>.
-//       `order` is {key, descending}. The table draws its own frame, except inside <Card flush>.
+//       `order` is {key, descending}. With `sortsAll`, sorting loads the whole list of a command
+//       that cannot sort. The table draws its own frame, except inside <Card flush>.
 //
 // FORMS (kit/forms.js, kit/editor.js). onInput gets the value, not the event.
 //   <Button primary danger quiet small icon label href disabled onClick>   is busy while onClick's promise
@@ -91,8 +92,10 @@
 //   toast(text, tone)
 //
 // OTHER
-//   <Plot label times series=${[{label, values}]} height format fromZero span />   times in ms; null is a gap
-//   link(...parts), go(...parts), deviceLink(client), topicLink(topic) (#/topics/TOPIC), route
+//   <Plot label times series=${[{label, values}]} height format fromZero span marks onPick />
+//       times in ms; null is a gap. marks: [{at, tone, title}]. A click or a drag calls onPick(since, until).
+//   link(...parts), go(...parts), deviceLink(client), topicLink(topic) (#/topics/TOPIC), timelineLink(filter)
+//   route, query               route.value has the parts of the address, and query.value its parameters
 //   count, compact, plural, bytes, duration, moment, day, dayAndTime, ago, capital, shorten, sentence,
 //       statement, changeText, cell (kit/format.js)
 //   harmless(text)             makes control characters visible: use it for every name and payload

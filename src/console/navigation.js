@@ -10,7 +10,9 @@ import { Overview } from './pages/overview.js';
 import { Problems } from './pages/problems.js';
 import { AccessRules } from './pages/rules.js';
 import { Settings } from './pages/settings.js';
+import { Sinks } from './pages/sinks.js';
 import { Sparkplug } from './pages/sparkplug.js';
+import { Timeline } from './pages/timeline.js';
 import { Topics } from './pages/topics.js';
 import { Users } from './pages/users.js';
 
@@ -18,6 +20,7 @@ export const NAVIGATION = [
   { group: '', pages: [
     { path: '', title: 'Overview', icon: 'overview', role: 'viewer', page: Overview },
     { path: 'problems', title: 'Problems', icon: 'problems', role: 'viewer', page: Problems },
+    { path: 'timeline', title: 'Timeline', icon: 'history', role: 'viewer', page: Timeline },
   ] },
   { group: 'Traffic', pages: [
     { path: 'devices', title: 'Devices', icon: 'devices', role: 'viewer', page: Devices },
@@ -30,6 +33,7 @@ export const NAVIGATION = [
   ] },
   { group: 'Integration', pages: [
     { path: 'bridges', title: 'Bridges', icon: 'bridges', role: 'viewer', page: Bridges },
+    { path: 'sinks', title: 'Sinks', icon: 'sinks', role: 'viewer', page: Sinks },
   ] },
   { group: 'Administration', pages: [
     { path: 'certificates', title: 'Certificates', icon: 'certificates', role: 'viewer', page: Certificates },

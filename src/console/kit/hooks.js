@@ -5,6 +5,8 @@ import { ask, may, primary, revision, session } from '../api.js';
 import { readLive } from './streams.js';
 
 const POLL_MS = 5000;
+const SLOW_POLL_MS = 30_000;
+const LONG_LIST = 5000;  // Rows.
 const RETRY_MS = 1000;
 const TIMEOUT_MS = 30_000;  // A dead machine does not close its connections.
 
@@ -38,7 +40,9 @@ export function useCommand(name, args = {}, { every = POLL_MS, keep = false } = 
       if (abort.aborted) return 0;
       setResult({ key, received: all.length, notes: all.filter(isNote).map((row) => row.note),
         rows: all.filter((row) => !isNote(row) && !isOwnClient(row)) });
-      return every;
+      // To return the first rows in order, the broker has had to read the whole list.
+      const isCostly = all.length > LONG_LIST || (args.sort && all.length >= args.limit);
+      return every && isCostly ? Math.max(every, SLOW_POLL_MS) : every;
     } catch (error) {
       if (abort.aborted) return 0;
       // Old rows stay during a failover, but not after the broker has refused the command.

@@ -9,6 +9,7 @@ import { Empty, Loading, Notice, Search, Time, classes } from './layout.js';
 
 const PAGE_ROWS = 100;
 const SEARCHED_ROWS = 1000;  // The rows that are loaded if the browser has to search them.
+const SORTED_ROWS_MAX = 10_000;  // The broker returns no more rows of a sorted list.
 const CELL_MAX = 1000;  // Characters.
 const NUMBERS = ['count', 'bytes', 'duration', 'seconds'];
 
@@ -41,14 +42,22 @@ function Heading({ column, order, onSort }) {
     ${onSort ? html`<button type="button" onClick=${onSort}>${column.title}</button>` : column.title}</th>`;
 }
 
+// Numbers and times are first sorted in descending order, as the broker sorts them.
+const descendsFirst = (column) => Boolean(column?.show) && column.show !== 'text';
+
 // Loads the rows. The broker searches, sorts and limits them as far as the command can.
-function useRows({ command, args, every, rows: given, search }, text, order, shown) {
+function useRows({ command, args, every, rows: given, search, columns, sortsAll }, text, order, shown) {
   const wanted = useDebounced(text);
   const brokerSearches = Boolean(argumentOf(command, 'search'));
   const brokerSorts = (key) => Boolean(argumentOf(command, 'sort')?.allowed?.includes(key));
-  const limit = Math.max(shown + 1, search && !brokerSearches ? SEARCHED_ROWS : 0);
-  const all = { ...(argumentOf(command, 'limit') && { limit }), ...args,
-    ...(brokerSearches && wanted && { search: wanted }), ...(brokerSorts(order?.key) && { sort: order.key }) };
+  const sorting = brokerSorts(order?.key) && { sort: order.key };
+  if (sorting && argumentOf(command, 'reverse')) {
+    sorting.reverse = Boolean(order.descending) !== descendsFirst(columns.find((column) => column?.key === order.key));
+  }
+  const needed = Math.max(shown + 1, search && !brokerSearches ? SEARCHED_ROWS : 0);
+  const limit = sorting ? Math.min(needed, SORTED_ROWS_MAX) : needed;
+  const all = { ...(argumentOf(command, 'limit') && !(sortsAll && order) && { limit }), ...args,
+    ...(brokerSearches && wanted && { search: wanted }), ...sorting };
   const result = useCommand(command, all, { every, keep: true });
   return { ...result, rows: command ? result.rows : given, brokerSearches, brokerSorts,
     isPartial: all.limit === limit && result.received >= limit };
@@ -69,10 +78,11 @@ export function Table(props) {
     rows = rows.filter((row) => columns.some((column) => matches(row, column)));
   }
   if (rows && order && !(isPartial && brokerSorts(order.key))) rows = sorted(rows, order);
-  // Only the broker can sort a list of which the page has a part, and only in one direction.
-  const sorter = ({ key, sort, show }) => key && sort !== false && (!isPartial || brokerSorts(key)) && (() => {
-    const isTurned = order?.key === key && !isPartial;
-    setOrder({ key, descending: isTurned ? !order.descending : Boolean(show) && show !== 'text' });
+  // The page never sorts a part of a list: either the broker sorts, or the page loads all rows.
+  const canSort = ({ key, sort }) => key && sort !== false && (!isPartial || brokerSorts(key) || props.sortsAll);
+  const sorter = (column) => canSort(column) && (() => {
+    const isTurned = order?.key === column.key && (!isPartial || argumentOf(props.command, 'reverse'));
+    setOrder({ key: column.key, descending: isTurned ? !order.descending : descendsFirst(column) });
   });
   const keyOf = (row, at) => (typeof rowKey === 'function' ? rowKey(row) : row[rowKey] ?? at);
 

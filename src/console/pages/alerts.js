@@ -6,7 +6,7 @@ import {
 
 const STATES = { working: ['good', 'Working'], failing: ['bad', 'Failing'], untested: [undefined, 'Not tested yet'] };
 const EVENTS = { failover: ['bad', 'Failover'], whole: ['good', 'Pair restored'], problem: ['warn', 'Problem'],
-  resolved: ['good', 'Resolved'], test: ['info', 'Test'] };
+  resolved: ['good', 'Resolved'], test: ['info', 'Test'], outage: ['bad', 'Outage'] };
 const ENCRYPTION = [['auto', 'Required, unless the server is on the node itself'], ['required', 'Always required'], ['off', 'None']];
 
 // A stored secret is never shown, so an empty field keeps it.
@@ -27,7 +27,7 @@ const MailFields = ({ values }) => html`
 // `off` has the values that remove a channel.
 const CHANNELS = [
   { name: 'webhook', title: 'Webhook', off: { webhook: '' },
-    about: 'Posts alerts to Slack, Mattermost, Teams or a service of your own.',
+    about: 'Posts alerts to Slack, Mattermost, Teams, Discord, Google Chat, Telegram, Gotify, ntfy or a service of your own.',
     fields: (values) => html`<${SecretUrl} name="webhook" isSet=${values.webhook}
       placeholder="https://chat.example.com/hooks/…" hint=${values.webhook
     ? 'There is only one webhook: a new URL replaces the current one.'
@@ -44,7 +44,8 @@ const SECRETS = ['webhook', 'heartbeat_url', 'smtp_password'];
 
 const RECENT = [
   { key: 'at', title: 'When', show: 'ago' },
-  { key: 'event', title: 'Event', render: ({ event }) => html`<${Badge} tone=${EVENTS[event][0]}>${EVENTS[event][1]}<//>` },
+  { key: 'event', title: 'Event', render: ({ event }) => html`
+    <${Badge} tone=${EVENTS[event]?.[0]}>${EVENTS[event]?.[1] ?? capital(event)}<//>` },
   { key: 'title', title: 'Alert', wide: true, sort: false, render: (row) => html`
     <div>${capital(harmless(row.title).replace(/^(Problem|Resolved): /, ''))}</div>
     <div class="muted small">${harmless(row.finding)}</div>` },
@@ -122,6 +123,7 @@ function Thresholds({ values }) {
       <${Button} small icon="edit" label="Edit when alerts are sent" onClick=${change}>Edit<//>`}>
     <${Facts} items=${[
     ['A failover', 'At once, and again when the standby is back'],
+    ['An outage of both nodes', 'As soon as a node serves again'],
     ['A problem of the broker', `After ${duration(values.delay_s * 1000)}; an outage within 15 s`],
     ['A problem of devices', clients ? `When it affects ${plural(clients, 'device')}` : 'Never'],
     ['A planned switchover', 'Never']]} /><//>`;
@@ -144,7 +146,8 @@ export function Alerts() {
       <div class="columns">${CHANNELS.map((channel) => html`<${Channel} channel=${channel} values=${values}
         state=${states.find(({ name }) => name === channel.name)} />`)}
         ${values && html`<${Thresholds} values=${values} />`}</div>
-      <${Card} flush title="Recent alerts" description="The alerts that this node has raised since it started.">
+      <${Card} flush title="Recent alerts" description="The alerts that this node has raised." actions=${html`
+          <${Button} small icon="history" href=${timelineLink({ period: '30d', kind: 'alert' })}>Alerts of both nodes<//>`}>
         <${Table} label="Recent alerts" rows=${rows.filter((row) => row.type === 'alert')} columns=${RECENT}
           empty=${{ icon: 'alerts', title: 'No alerts yet', text: 'Failovers, problems and tests appear here when they are sent.' }} />
       <//>`}<//><//>`;

@@ -1,8 +1,8 @@
 // The page of one device: why it did not get a message, its subscriptions and queue, and a live trace.
 import {
   Badge, Button, Card, Empty, Facts, Loaded, Notice, Page, Segments, Sentence, Table, Time, TopicLink, bytes,
-  capital, cell, confirm, count, go, harmless, html, link, may, plural, run, sentence, shorten, toast, useCommand,
-  useState, useStream,
+  capital, cell, confirm, count, go, harmless, html, link, may, plural, run, sentence, shorten, timelineLink, toast,
+  useCommand, useState, useStream,
 } from '../kit.js';
 import { dropReason } from './problems.js';
 
@@ -105,7 +105,8 @@ export function Device({ client }) {
   const badge = session && html`<${Badge} tone=${session.connected ? 'good' : undefined}>
     ${session.connected ? 'Connected' : 'Offline'}<//>`;
   return html`<${Page} title=${name} badge=${badge} back=${['Devices', link('devices')]}
-      actions=${session && html`<${Actions} client=${client} name=${name} session=${session} />`}>
+      actions=${html`<${Button} icon="history" href=${timelineLink({ period: '30d', client })}>Timeline<//>
+        ${session && html`<${Actions} client=${client} name=${name} session=${session} />`}`}>
     <div class="device-top">
       ${may('explain') && html`<${Diagnosis} explained=${explained} />`}
       ${session && html`<${Details} client=${client} session=${session} />`}

@@ -1,9 +1,10 @@
 // Devices: connected and offline clients in one list, and the busiest ones.
 import './devices.css';
 import {
-  Badge, DeviceLink, Page, Segments, Table, Tabs, capital, count, html, link, sentence, useDraft,
+  Badge, DeviceLink, Page, Segments, Table, Tabs, capital, count, html, link, sentence, useCommand, useDraft,
 } from '../kit.js';
 import { Device } from './device.js';
+import { FirstDevice } from './devices_first.js';
 
 const BUSIEST = 50;
 const STATES = [['', 'All'], ['connected', 'Connected'], ['offline', 'Offline']];
@@ -27,7 +28,9 @@ function All() {
   const [state, setState] = useDraft('devices state', '');
   const empty = state ? { title: `No device is ${state}` }
     : { title: 'No devices yet', text: 'Each MQTT client appears here when it connects, and stays after it leaves.' };
-  return html`<${Table} command="devices list" args=${state ? { state } : {}} label="Devices" rowKey="client"
+  const { record: details } = useCommand('status', {}, { every: 0 });
+  return html`<${FirstDevice} details=${details} />
+  <${Table} command="devices list" args=${state ? { state } : {}} label="Devices" rowKey="client"
     search="Search devices" columns=${COLUMNS} order=${{ key: 'client' }} empty=${{ icon: 'devices', ...empty }}
     toolbar=${html`<${Segments} label="State" options=${STATES} value=${state} onInput=${setState} />`} />`;
 }

@@ -1,12 +1,12 @@
 // Overview: the picture of the pair, the load in charts, the worst problems and recent events.
 import './overview.css';
-import {
-  Card, Empty, Loaded, Loading, Page, Time, capital, html, link, sentence, status, useCommand, useEffect,
-} from '../kit.js';
+import { Card, Empty, Loaded, Loading, Page, html, link, status, useCommand, useEffect } from '../kit.js';
 import { needsFullStatus, pollInterval, problems } from '../shell/pair_state.js';
+import { FirstDevice } from './devices_first.js';
 import { Load } from './overview_load.js';
 import { PairPicture } from './overview_pair.js';
 import { ProblemList } from './problems.js';
+import { EventList, useEvents } from './timeline_events.js';
 
 const STATUS_MS = 20_000;
 const PROBLEMS_SHOWN = 3;
@@ -20,14 +20,12 @@ const WorstProblems = () => html`<${Card} title="Problems" flush
     <${ProblemList} brief rows=${rows.filter((one) => !one.resolved).slice(0, PROBLEMS_SHOWN)} />`}<//><//>`;
 
 function RecentEvents() {
-  const events = useCommand('events', { limit: EVENTS_SHOWN }, { every: pollInterval(STATUS_MS) });
+  const events = useEvents({ limit: EVENTS_SHOWN }, { every: pollInterval(STATUS_MS) });
   return html`<${Card} title="Recent events" flush
-      actions=${html`<${ViewAll} label="View all events" href=${link('problems', 'events')} />`}>
+      actions=${html`<${ViewAll} label="View all events" href=${link('timeline')} />`}>
     <${Loaded} of=${events}>${({ rows }) => (rows.length === 0
-    ? html`<${Empty} icon="history" title="No events" text="Starts and failovers of a pair appear here." />`
-    : html`<ol class="events">${rows.toReversed().map(({ at, event, reason }) => html`
-        <li><div><strong>${capital(event)}</strong><p>${capital(sentence(reason))}</p></div>
-          <${Time} at=${at} /></li>`)}</ol>`)}<//><//>`;
+    ? html`<${Empty} icon="history" title="No events" text="Outages, problems and changes appear here." />`
+    : html`<${EventList} rows=${rows} />`)}<//><//>`;
 }
 
 const Pair = ({ details }) => (status.value?.lsn !== undefined
@@ -40,6 +38,6 @@ export function Overview() {
     return () => { needsFullStatus.value = false; };
   }, []);
   return html`<${Page} title="Overview">
-    <${Pair} details=${details} /><${Load} details=${details} />
+    <${FirstDevice} details=${details} /><${Pair} details=${details} /><${Load} details=${details} />
     <div class="columns even"><${WorstProblems} /><${RecentEvents} /></div><//>`;
 }

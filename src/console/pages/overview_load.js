@@ -1,53 +1,33 @@
-// The key numbers of the overview, each with a chart from the broker's history.
-import {
-  Notice, Plot, Segments, bytes, count, html, plural, useCommand, useDraft, useMemo,
-} from '../kit.js';
+// The key numbers of the overview, each with a chart from the timeline.
+import { Notice, Segments, bytes, count, html, plural, sentence, timelineLink, useCommand, useDraft } from '../kit.js';
+import { LoadChart, MarkLegend, PERIODS, SAMPLE_MS, useLoad } from './timeline_chart.js';
 
-const SAMPLE_MS = 10_000;  // The broker samples this often.
-const MINUTE_MS = 60_000;
-const POINTS = 360;
-const GAP_MS = 300_000;  // A longer silence is a gap in the line.
-const SHORTEST_MS = 120_000;  // The chart of a new broker.
-const RANGES = [[60, '1 hour'], [360, '6 hours'], [1440, '24 hours']];
+const openTimeline = (since, until) => { location.hash = timelineLink({ since, until }); };
 
-const withGaps = (rows) => rows.flatMap((row, at) => (
-  at > 0 && row.at - rows[at - 1].at > GAP_MS ? [{ at: rows[at - 1].at + 1 }, row] : row));
-
-function Stat({ title, value, note, samples, lines }) {
-  const chart = useMemo(() => ({
-    times: samples.map((sample) => sample.at),
-    series: lines.map(([key, label]) => ({ label, values: samples.map((sample) => sample[key] ?? null) })),
-  }), [samples]);
-  const last = chart.times.at(-1) ?? Date.now();
-  return html`<section class="card stat"><h3>${title}</h3>
-    <p><b>${value == null ? '–' : count(value)}</b><span>${note}</span></p>
-    <${Plot} label=${`Chart: ${title}`} height=${104} fromZero ...${chart}
-      span=${[Math.min(chart.times[0] ?? last, last - SHORTEST_MS), last]} /></section>`;
-}
+const Stat = ({ title, value, format = count, note, chart, load }) => html`<section class="card stat"><h3>${title}</h3>
+  <p><b>${value == null ? '–' : format(value)}</b><span>${note}</span></p>
+  <${LoadChart} name=${chart} load=${load} height=${104} onPick=${openTimeline} /></section>`;
 
 export function Load({ details }) {
-  const [minutes, setMinutes] = useDraft('overview range', RANGES[0][0]);
-  const every = Math.max(SAMPLE_MS, minutes * MINUTE_MS / POINTS);
-  const { rows, error } = useCommand('history', { minutes, rows: POINTS }, { every, keep: true });
-  const samples = useMemo(() => withGaps(rows ?? []), [rows]);
-  // The points of a long range are averages, so the current numbers need a request of their own.
-  const latest = useCommand(every > SAMPLE_MS ? 'history' : null, { minutes: 1, rows: 6 }, { every: SAMPLE_MS });
-  const now = (latest.rows ?? rows)?.at(-1) ?? {};
-  const dropped = rows?.reduce((sum, row, at) => (
-    sum + row.dropped_per_s * Math.min(at ? row.at - rows[at - 1].at : SAMPLE_MS, GAP_MS) / 1000), 0);
+  const [period, setPeriod] = useDraft('overview range', PERIODS[0][0]);
+  const load = useLoad({ period });
+  // The last point of a chart may be an average, or older than an outage.
+  const now = useCommand('history', { minutes: 1, rows: 6 }, { every: SAMPLE_MS }).rows?.at(-1) ?? {};
+  const dropped = load.samples?.length > 0 ? load.samples.reduce((sum, row) => sum + (row.dropped ?? 0), 0) : null;
   return html`<div class="load-head"><h2>Load</h2>
-      ${now.at && html`<p class="muted small">${bytes(now.memory_bytes)} of memory in use · ${bytes(now.disk_free_bytes)} free on disk</p>`}
-      <${Segments} label="Time range" options=${RANGES} value=${minutes} onInput=${setMinutes} /></div>
-    ${error && !rows && html`<${Notice} tone="bad">${error}<//>`}
+      <${Segments} label="Time range" options=${PERIODS} value=${period} onInput=${setPeriod} /></div>
+    ${load.error && html`<${Notice} tone="bad">${sentence(load.error)}<//>`}
     <div class="stats">
-      <${Stat} title="Connected clients" value=${details?.connections} samples=${samples}
-        note=${details?.sessions != null && `of ${plural(details.sessions, 'session')}`} lines=${[['connections', 'Clients']]} />
-      <${Stat} title="Messages per second" value=${now.received_per_s} samples=${samples}
-        note=${now.at && html`<span class="swatch-0">in</span><span class="swatch-1">${count(now.sent_per_s)} out</span>`}
-        lines=${[['received_per_s', 'In'], ['sent_per_s', 'Out']]} />
-      <${Stat} title="Queued messages" value=${now.queued ?? details?.queued} samples=${samples}
-        note=${now.deepest_queue > 0 && `longest queue ${count(now.deepest_queue)}`} lines=${[['queued', 'Queued']]} />
-      <${Stat} title="Dropped messages" value=${now.at && dropped} samples=${samples}
-        note=${`in ${RANGES.find(([one]) => one === minutes)[1]}`} lines=${[['dropped_per_s', 'Per second']]} />
-    </div>`;
+      <${Stat} title="Connected clients" value=${details?.connections} chart="Clients" load=${load}
+        note=${details?.sessions != null && `of ${plural(details.sessions, 'session')}`} />
+      <${Stat} title="Messages per second" value=${now.received_per_s} chart="Messages" load=${load}
+        note=${now.at && html`<span class="swatch-0">in</span><span class="swatch-1">${count(now.sent_per_s)} out</span>`} />
+      <${Stat} title="Queued messages" value=${now.queued ?? details?.queued} chart="Queued" load=${load}
+        note=${now.deepest_queue > 0 && `longest queue ${count(now.deepest_queue)}`} />
+      <${Stat} title="Dropped messages" value=${dropped} chart="Dropped" load=${load}
+        note=${`in ${PERIODS.find(([name]) => name === period)[1]}`} />
+      <${Stat} title="Free disk space" value=${details?.disk?.free_bytes} format=${bytes} chart="Disk" load=${load}
+        note=${details?.disk?.low_bytes > 0 && `limit ${bytes(details.disk.low_bytes)}`} />
+      <${Stat} title="Memory in use" value=${details?.memory_bytes} format=${bytes} chart="Memory" load=${load} />
+    </div><${MarkLegend} load=${load} />`;
 }

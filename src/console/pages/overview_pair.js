@@ -72,7 +72,7 @@ function followerParts({ followers = [] }) {
 
 function takeoverPart({ failover: { last_takeover: last } }) {
   return ['history', 'Last takeover', 'plain', last ? capital(ago(last.at)) : 'None',
-    last ? `Clients were back in ${(last.downtime_ms / 1000).toFixed(2)} s` : 'Since this node started'];
+    last ? last.text : 'Since this node started'];
 }
 
 const Parts = ({ status }) => html`<ul class="pair-parts">

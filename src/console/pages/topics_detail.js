@@ -1,11 +1,12 @@
 // The selected topic: its value, a plot, its recent messages and those below it, and its clients.
 import {
   Badge, Button, Card, DeviceLink, Facts, Field, Notice, Plot, Sentence, Time, bytes, confirm, formDialog,
-  harmless, html, may, moment, run, shorten, toast, topicLink, useCommand, useState, useStream,
+  harmless, html, may, moment, run, shorten, timelineLink, toast, topicLink, useCommand, useState, useStream,
 } from '../kit.js';
+import { payloadBytes } from './topics_download.js';
 import { metricLines } from './topics_sparkplug.js';
 import { Preview, countsText, rateText } from './topics_tree.js';
-import { Value, jsonLines, payloadBytes } from './topics_value.js';
+import { Value, jsonLines } from './topics_value.js';
 
 const NAME_MAX = 300;
 const MESSAGES_MAX = 50;
@@ -135,6 +136,7 @@ function Clients({ topic, isTopic, seenPublishers }) {
   const error = subscribed.error ?? explained.error;
   if (!isTopic && publishers.length === 0) return null;
   return html`<${Card} title="Publishers and subscribers" actions=${isTopic && html`
+      <${Button} small icon="history" href=${timelineLink({ topic })}>Drops and denials<//>
       <${Button} small onClick=${() => { subscribed.reload(); explained.reload(); }}>Refresh<//>`}>
     ${error && html`<${Notice} tone="bad">${harmless(error)}<//>`}
     <${Facts} items=${[may('explain') && ['Published by', links(publishers, 'No device recently')],

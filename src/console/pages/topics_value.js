@@ -1,5 +1,6 @@
 // A payload as Sparkplug metrics, formatted JSON, text or hex, and the numbers in it that can be plotted.
-import { Button, Copy, Segments, bytes, download, harmless, html, shorten, useMemo, useState } from '../kit.js';
+import { Copy, Segments, bytes, harmless, html, shorten, useMemo, useState } from '../kit.js';
+import { DownloadPayload, payloadBytes } from './topics_download.js';
 import { metricLines, metricsNote } from './topics_sparkplug.js';
 
 const JSON_VALUES_MAX = 2000;  // A larger document is shown as text.
@@ -12,9 +13,6 @@ const HEX_ROW = 16;
 class Numeral {
   constructor(value, source) { Object.assign(this, { value, source }); }
 }
-
-export const payloadBytes = ({ payload, payload_base64: binary }) => (binary === undefined
-  ? new TextEncoder().encode(payload) : Uint8Array.from(atob(binary), (one) => one.charCodeAt(0)));
 
 // Returns the lines of a JSON text, or null if it is none. A line that can be plotted has `number`,
 // and `field`, which is '' if the whole payload is that number.
@@ -80,12 +78,12 @@ export function Value({ message, plotted, onPlot }) {
   const shown = view === 'Hex' ? Math.min(data.length, HEX_BYTES_MAX) : data.length;
   return html`<div class="row"><${Segments} label="Format" options=${views} value=${view} onInput=${setChosen} />
       ${message.payload !== undefined && html`<${Copy} text=${message.payload} />`}
-      ${!isCut && html`<${Button} small icon="download" onClick=${() => download('payload.bin', data)}>Download<//>`}</div>
+      <${DownloadPayload} message=${message} isCut=${isCut} /></div>
     <pre class=${`code topic-value as-${view.toLowerCase()}`} tabindex="0" role="group" aria-label="Payload">${
   view === structured ? html`<${JsonView} lines=${lines} plotted=${plotted} onPlot=${onPlot} />`
     : view === 'Text' ? message.payload.split(/\r?\n/).map(harmless).join('\n') : hexText(data)}</pre>
     ${shown < message.payload_bytes && html`<p class="muted small">These are the first ${bytes(shown)} of
-      ${' '}${bytes(message.payload_bytes)}.${isCut && message.earlier && ' The next message is shown in full.'}</p>`}
+      ${' '}${bytes(message.payload_bytes)}.${isCut && !message.retain && ' The broker has not kept the rest.'}</p>`}
     ${view === structured && note && html`<p class="muted small">${note}</p>`}
     ${view === structured && plotted.length === 0 && lines.some(({ field }) => field)
     && html`<p class="muted small">Click a number to plot it.</p>`}`;

@@ -135,7 +135,7 @@ export function Users() {
         <${Button} onClick=${() => { addMany(chosen); }}>Add many<//>${add}`}>
     ${totals?.managed && html`<${Notice} title="Managed by a deployment tool">${sentence(totals.managed)}<//>`}
     <${Table} command="passwd list" args=${{ item: chosen, connected: Boolean(state) }} every=${POLL_MS} label="Users"
-      rowKey="user" search="Search users" filter=${(row) => 'user' in row} columns=${COLUMNS}
+      rowKey="user" search="Search users" sortsAll filter=${(row) => 'user' in row} columns=${COLUMNS}
       actions=${canEdit ? actions : undefined} empty=${{ icon: 'users', ...empty }}
       toolbar=${html`<${Segments} label="State" options=${STATES} value=${state} onInput=${setState} />
         ${totals?.items.length > 1 && html`<${Segments} label="Password file" options=${totals.items}
