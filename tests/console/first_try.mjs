@@ -20,7 +20,7 @@ async function failOver(from, to, paste) {
   process.kill(script, 'SIGSTOP');
   paste();
   await page.locator('.node.serves', { hasText: `Node ${to}` }).getByText('Serving for').waitFor();
-  await page.getByText('5 clients').waitFor();
+  await page.getByText('5 clients', { exact: true }).waitFor();
   await see(`${from}-killed`, `Node ${to} serves the clients, but ${from} could not take over`);
   process.kill(script, 'SIGCONT');
   await see(`${from}-returned`, `Node ${to} serves the clients, ${from} takes over if it fails`);

@@ -1,5 +1,6 @@
 // What an operator sees in the web console, in Chromium, at a real pair.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { BRIDGE_PAGES, Office } from './office.mjs';
 import {
@@ -55,8 +56,7 @@ before(async () => {
   await done(sender, 'publish', 'hall/long', NASTY.repeat(2000), { qos: 1 });
   await done(sender, 'publish', `spBv1.0/STATE/${NASTY}`, '{"online": true, "timestamp": 1}', { qos: 1 });
   // As `doctor` does when root runs it.
-  const findings = JSON.stringify([{ state: 'warning', check: 'disk', finding: 'The disk is slow.' }]);
-  for (const node of pair.nodes) node.ctl('findings', 'store', findings);
+  for (const node of pair.nodes) node.ctl('doctor', 'submit', JSON.stringify({ kernel: `The kernel of ${node.name} is old.` }));
   await office.setUp(pair);
   pair.leader().ctl('config', 'set', 'auth.jwt_issuer', NASTY);
   pair.leader().ctlWithInput('not a secret\n', 'passwd', 'set', '<img src=x onerror=alert(1)>');
@@ -72,7 +72,7 @@ test('every page is accessible, fits a phone, and shows hostile names as text', 
   const page = await open();
   const faults = [];
   const visited = [];
-  await tour(page, [NASTY_PAGE, NASTY_TOPIC, ...BRIDGE_PAGES], async (address) => {
+  await tour(page, [NASTY_PAGE, NASTY_TOPIC, '#/timeline?kind=all', ...BRIDGE_PAGES], async (address) => {
     const within = visited.length === 0 ? 'html' : 'main';  // The frame is the same on every page.
     const found = await accessibilityFaults(page, undefined, within);
     // The next page begins in the look in which this one ends, which saves a layout.
@@ -87,7 +87,7 @@ test('every page is accessible, fits a phone, and shows hostile names as text', 
     visited.push(address);
   });
   assert.deepEqual(faults, []);
-  assert.ok(['#/problems/doctor', '#/settings/history', '#/accounts'].every((one) => visited.includes(one)), `${visited}`);
+  assert.ok(['#/problems/drops', '#/timeline', '#/sinks', '#/settings/history', '#/accounts'].every((one) => visited.includes(one)), `${visited}`);
   await close(page);
 });
 
@@ -121,6 +121,7 @@ test('a PKCS #12 file needs its passphrase, and says which clients it would lock
   await node.start();
   try {
     const page = await browser.open(JSON.parse(node.ctl('--json', 'console')).url);
+    await page.getByText(`mosquitto_pub -h 127.0.0.1 -p ${tls} --cafile`).waitFor();  // No device has connected.
     await choose(page, 'Certificates');
     await press(page, 'Upload certificate');
     await page.locator('input[accept*=".pfx"]').setInputFiles(office.pkcs12('www.example.com', 'sésame'));
@@ -160,8 +161,22 @@ test('devices are searched, sorted and traced', async () => {
   // The trace begins again if the node falls silent for a moment.
   await until(() => saw.publish('cut', '1') && page.getByRole('cell', { name: 'PUBLISH in' }).first().isVisible(), 'the packet');
 
-  await visit(page, '#/problems/doctor');
-  for (const { name } of pair.nodes) await page.getByRole('cell', { name, exact: true }).first().waitFor();
+  await visit(page, '#/problems');
+  await press(page, 'All');
+  for (const { name } of pair.nodes) await page.getByText(`The kernel of ${name} is old`).waitFor();
+  await close(page);
+});
+
+test('a payload that is too large to show is downloaded whole', async () => {
+  const camera = await client('camera');
+  const picture = Buffer.alloc(300_000, 0xfe);
+  await done(camera, 'publish', 'picture', picture, { qos: 1, retain: true });
+  const page = await open();
+  const files = [];
+  page.on('download', (file) => files.push(file));
+  await visit(page, '#/topics/picture');
+  await press(page, 'Download the retained message');
+  assert.ok(readFileSync(await (await until(() => files[0], 'the file')).path()).equals(picture));
   await close(page);
 });
 
@@ -238,7 +253,7 @@ test('the page goes on at the other node when the one that served it dies', asyn
   await verdict(page, `${other.name} serves the clients, but ${dying.name} could not`);
   await page.locator('.node.bad', { hasText: 'Not connected' }).waitFor();
   await client('press 5');
-  await page.getByText(/Clients were back in [\d.]+ s/).waitFor();
+  await page.locator('.pair-parts').getByText(/^No service for [\d.]+ s/).waitFor();
   assert.deepEqual(await accessibilityFaults(page, ['color-contrast']), []);
 
   await other.end('SIGKILL');
@@ -246,6 +261,20 @@ test('the page goes on at the other node when the one that served it dies', asyn
   assert.equal(await page.locator('.node.serves').count(), 0);
   await Promise.all(pair.nodes.map((node) => node.start()));
   await verdict(page, `${other.name} serves the clients, ${dying.name} takes over`);
+
+  // The timeline has outlived both processes, and its address keeps the filter.
+  await choose(page, 'Timeline');
+  await page.getByRole('listitem').filter({ hasText: /did not take over|standby was down too/ })
+    .getByRole('link', { name: 'Outage report' }).first().click();
+  await page.locator('.notice', { hasText: 'No service for' }).waitFor();
+  await page.getByText('Devices before').waitFor();
+  await page.goBack();
+  await page.getByLabel('Kind').selectOption('Changes by people');
+  await press(page, 'Show');
+  await page.waitForURL(/kind=change/);
+  await page.reload();
+  await page.getByText('auth.jwt_issuer').first().waitFor();
+  assert.equal(await page.getByRole('link', { name: 'Outage report' }).count(), 0);
   await close(page);
 });
 

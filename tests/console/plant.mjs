@@ -28,11 +28,6 @@ user andon
 topic read plant/#
 `;
 const PERSISTENT = { clean: false, properties: { sessionExpiryInterval: 7 * 86_400 } };
-const FINDINGS = [
-  ['ok', 'clock', 'The clocks of both nodes differ by 2 ms.'], ['ok', 'disk', 'A flush takes 0.8 ms.'],
-  ['ok', 'ports', 'All listeners are reachable from the other node.'],
-  ['warning', 'alerts', 'The alerts have not been tested on this node. To test them, run: tandemqctl alert test'],
-].map(([state, check, finding]) => ({ state, check, finding }));
 
 const wave = (middle, swing, phase) => Number((middle + swing * Math.sin(Date.now() / 9000 + phase)
   + swing * (Math.random() - 0.5) / 3).toFixed(1));
@@ -62,7 +57,6 @@ export class Plant {
       await plant.office.listener());
     await plant.office.setUp(plant.pair);
     plant.port = plant.pair.leader().port;
-    for (const node of plant.pair.nodes) node.ctl('findings', 'store', JSON.stringify(FINDINGS));
     await plant.startConsumers();
     await plant.startMachines();
     await plant.startSparkplug();

@@ -1,7 +1,7 @@
 // The page Alerts: the channels with their state, a test, and the alerts that were sent.
 import {
   Badge, Button, Card, Facts, Field, Loaded, Notice, Page, Table, Time, capital, count, duration, formDialog, harmless,
-  html, may, plural, refresh, request, save, sentence, statement, status, unchanged, useCommand, useState,
+  html, may, plural, refresh, request, save, sentence, statement, status, timelineLink, unchanged, useCommand, useState,
 } from '../kit.js';
 
 const STATES = { working: ['good', 'Working'], failing: ['bad', 'Failing'], untested: [undefined, 'Not tested yet'] };

@@ -130,7 +130,7 @@ const links = (clients, none) => (clients.length === 0 ? html`<span class="muted
 // Both commands examine every client, so they are not repeated automatically.
 function Clients({ topic, isTopic, seenPublishers }) {
   const subscribed = useCommand(isTopic ? 'clients list' : null, { topic, limit: CLIENTS_MAX }, { every: 0 });
-  const explained = useCommand(isTopic && may('explain') ? 'explain' : null, { topic }, { every: 0 });
+  const explained = useCommand(isTopic && may('explain') ? 'explain' : null, { topic, since: '-10min' }, { every: 0 });
   const earlier = (explained.rows ?? []).filter(({ event, client }) => event === 'PUBLISH in' && client);
   const publishers = [...new Set([...seenPublishers, ...earlier.map(({ client }) => client)])].slice(0, CLIENTS_MAX);
   const error = subscribed.error ?? explained.error;

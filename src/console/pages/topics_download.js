@@ -24,6 +24,6 @@ export function DownloadPayload({ message, isCut }) {
       ${isWaiting ? 'Stop waiting for the next message' : 'Download the next message'}<//>
       ${error && html`<${Notice} tone="bad">${sentence(error)}<//>`}`;
   }
-  return html`<${Button} small icon="download"
-    onClick=${async () => saveFile(isCut ? (await ask('retained get', { topic }))[0] : message)}>Download<//>`;
+  return html`<${Button} small icon="download" onClick=${async () => saveFile(isCut ? (await ask('retained get', { topic }))[0] : message)}>
+    ${isCut ? 'Download the retained message' : 'Download'}<//>`;
 }
