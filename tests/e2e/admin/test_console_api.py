@@ -9,7 +9,6 @@ import time
 
 import pytest
 
-from support.capabilities import STORING_DOCTOR, require
 from support.client import TIMEOUT_S
 from support.console import Browser, code_of, make_certificate
 from support.ctl import ctl_of
@@ -220,19 +219,6 @@ def test_the_audit_trail_keeps_nothing_of_an_unknown_path(consoles, tmp_path):
     audit = tmp_path / f"{pair.primary.name}.audit"
     pair.until(lambda: "(unknown)" in audit.read_text(), "the command in the audit trail")
     assert "qqq" not in audit.read_text()
-
-
-def test_both_nodes_show_what_the_doctor_has_found_on_both(consoles):
-    require(STORING_DOCTOR)
-    pair, browser_at = consoles
-    browser = browser_at(pair.standby)
-    browser.log_in(code_of(pair.primary, "--read-only"))
-    assert {row["state"] for row in browser.call("findings")[1]} == {"not checked"}
-    for node in pair.nodes:
-        node.ctl("doctor")
-    pair.until(lambda: {row["node"] for row in browser.call("findings")[1]} == {"a", "b"},
-               "the findings of both nodes")
-    assert all(row["finding"] and row["checked_at"] > 0 for row in browser.call("findings")[1])
 
 
 def test_the_history_goes_on_after_a_failover(consoles):

@@ -16,7 +16,7 @@ from support.wire import Will
 # The lowest role of each command of the API. Think before you add one: a viewer gets no payloads or
 # settings, and an operator neither configures nor weakens the safety of a failover.
 COMMANDS_OF = {
-    "viewer": """status, problems, events, history, health, findings, watch, find, clients list,
+    "viewer": """status, problems, events, history, health, watch, find, clients list,
         clients show, clients top, devices list, topics list, topics watch, sparkplug,
         sessions list, sessions show, subscriptions list, retained list, queue list, queue show,
         drops, bridge list, bridge show, tls list, tls ca, vip list, witness show, diverged list,
@@ -75,7 +75,7 @@ def test_every_role_against_every_command(daemon):
     stranger = Browser(http_port(one))
     assert {command["name"]: command["role"] for command in stranger.commands()} == LOWEST_ROLE
     names = all_commands()
-    assert names > {*LOWEST_ROLE, "config items", "import lines", "findings store", "console"}
+    assert names > {*LOWEST_ROLE, "config items", "import lines", "doctor submit", "console"}
     for name in sorted(names):
         assert stranger.call(name)[0] == 401, name
         for role, browser in browsers.items():

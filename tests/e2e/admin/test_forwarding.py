@@ -16,7 +16,7 @@ from support.ports import free_port
 from support.wire import V5
 
 # These answer for the node on which they run.
-ABOUT_ONE_NODE = ("status", "problems", "events", "history", "health", "findings", "watch",
+ABOUT_ONE_NODE = ("status", "problems", "events", "history", "health", "watch",
                   "promote", "demote", "switchover", "fence", "witness", "diverged", "store",
                   "backup", "config", "tls", "log")
 # A second call of these finds what the first one has done.

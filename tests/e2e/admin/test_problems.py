@@ -486,7 +486,7 @@ def test_doctor_reports_a_full_queue_once(plant):
     fill_queue(plant, "laptop")
     output = plant.ctl.run("doctor").stdout.decode()
     lines = [line for line in output.splitlines() if "laptop" in line]
-    assert len(lines) == 1 and "queue_full = block" in lines[0] and "grows" not in lines[0]
+    assert len(lines) == 1 and "new ones must wait" in lines[0] and "full in" not in lines[0]
 
 
 @pytest.mark.parametrize("key", ["auth.password_file", "auth.acl_file", "bridge.file"])

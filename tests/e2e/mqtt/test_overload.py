@@ -71,7 +71,7 @@ def test_connections_per_address(daemon, version):
     await_connections(one, 2)
     joined(one, version, HERE).disconnect()
     assert hits(one, "connections_per_address") == 1
-    one.await_text("limits.connections_per_address was reached, connections were refused: 1 times")
+    one.await_text("Was refused: limits.connections_per_address is reached")
     assert f"last '{HERE}:" in one.text()
 
 
@@ -133,7 +133,7 @@ def test_max_connections(daemon, version):
     refused(one, version, THERE, 0x97)
     assert hits(one, "max_connections") == 1
     assert one.ask("status")["connections_max"] == 2
-    one.await_text("limits.max_connections was reached")
+    one.await_text("Was refused: limits.max_connections is reached")
     with joined(one, version, THERE, client_id="frozen") as back:
         two[0].expect_refusal(0x8E)
         back.ping()
@@ -164,7 +164,7 @@ def test_message_rate(daemon, version):
     got.remove(b"quick")
     assert got == [b"%d" % n for n in range(total)]
     assert hits(one, "message_rate") == shown["count"]
-    one.await_text("limits.message_rate was reached, publishers were not read from")
+    one.await_text("is held back by limits.message_rate")
 
 
 @rule("limits.byte_rate: QoS 1 messages are all acknowledged, if later")
@@ -212,15 +212,18 @@ def test_counters(daemon, version):
                  "--limits.max_packet_size=1K")
     client = one.connected(version)
     assert client.subscribe("a", "b", "c").codes == [0, 0, 0x97]
+    one.await_text("Has reached limits.max_subscriptions = 2")
+    client = one.connected(version)
     assert client.subscribe("a/b/c/d").codes == [0x8F]
     assert client.publish("a/b/c", b"", 1).reason < 0x80
     assert client.publish("a/b/c/d", b"", 1).reason == 0x90
     assert (hits(one, "max_subscriptions"), hits(one, "max_topic_levels")) == (1, 2)
+    one.await_text("Has reached limits.max_topic_levels = 3")
+    client = one.connected(version)
     client.send(wire.publish("a", b"x" * 2000, version=version))
     client.expect_refusal(0x95)
     assert hits(one, "max_packet_size") == 1
-    for limit in ("max_subscriptions", "max_topic_levels", "max_packet_size"):
-        one.await_text(f"limits.{limit} was reached")
+    one.await_text("Has reached limits.max_packet_size")
 
 
 # --- one listener

@@ -41,14 +41,14 @@ def test_forgotten_session(daemon, version):
     assert dropped(one) == {"queue_full": len(names) * (len(senders) * 5 * ROOM - ROOM)}
 
     for name in names:
-        one.await_text(f"the queue of '{name}' is ")  # How full depends on when the log looks.
+        one.await_text(f"problem: {name}: Its queue is full")
     ctl = ctl_of(one)
     queues = ctl.record("status")["queues"]
     assert (queues["at_95"], queues["when_full"]) == (len(names), "drop_oldest")
     assert {row["client"] for row in ctl.rows("drops")} == set(names)
     assert any("100 % full" in row.get("note", "") for row in ctl.rows("explain", names[0]))
     doctor = map(json.loads, ctl.run("--json", "doctor").stdout.splitlines())
-    found = [row["finding"] for row in doctor if row["check"] == "queues"]
+    found = [row["finding"] for row in doctor if "Its queue is full" in row["finding"]]
     assert len(found) == len(names)
     assert all("tandemqctl sessions delete" in text for text in found)
 

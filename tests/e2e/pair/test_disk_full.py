@@ -11,7 +11,7 @@ from support import wire
 from support.bridges import act, await_connected, pause, show, write_bridge
 from support.capabilities import USER_MOUNTS, require
 from support.client import unique
-from support.daemon import Daemon, stop_and_remove
+from support.daemon import Daemon, on_disk_of, stop_and_remove
 from support.flow import Flow
 from support.pair import Node, meeting, write_secret
 from support.ports import free_port
@@ -26,12 +26,6 @@ PAYLOAD = os.urandom(20_000)  # Which no compression makes smaller.
 QUOTA_EXCEEDED = 0x97
 AWAY = {"client_id": "away", "clean": False, "props": {"session_expiry": 1000}}
 OUTGOING = 1_000
-
-
-def on_disk_of(size, directory):
-    """Returns the wrapper that gives a daemon an empty disk of `size` bytes."""
-    mount = f'mkdir -p "$0" && mount -t tmpfs -o size={size} tmpfs "$0" && exec "$@"'
-    return ["unshare", "--map-root-user", "--mount", "sh", "-c", mount, str(directory / "data")]
 
 
 @pytest.fixture

@@ -23,7 +23,7 @@ OTHER_USER = ("the right to run as another user",
 # The exceptions: here the product itself asks for the user id.
 ROOT_BESIDE_BROKER = ("root, with the rights to run as another user and to mount",
                       f"test $(id -u) = 0 && {OTHER_USER[1]} && {MOUNTS[1]}")
-STORING_DOCTOR = ("root, because only then does doctor store its findings", "test $(id -u) = 0")
+STORING_DOCTOR = ("root, because only then does doctor submit its warnings", "test $(id -u) = 0")
 IPV6 = ("the address ::1", "grep -q '^0*1 ' /proc/net/if_inet6")
 PING = ("the right to ping", """/usr/bin/python3 -c 'from socket import *
 try: socket(AF_INET, SOCK_DGRAM, IPPROTO_ICMP)

@@ -141,6 +141,12 @@ class Daemon:
         return client
 
 
+def on_disk_of(size, directory):
+    """Returns the wrapper that gives a daemon an empty disk of `size` bytes."""
+    mount = f'mkdir -p "$0" && mount -t tmpfs -o size={size} tmpfs "$0" && exec "$@"'
+    return ["unshare", "--map-root-user", "--mount", "sh", "-c", mount, str(directory / "data")]
+
+
 def stop_and_remove(started):
     """Ends what a fixture has started. All of it is removed even if a stop fails."""
     try:
