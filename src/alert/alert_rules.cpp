@@ -33,10 +33,10 @@ ProblemKind loss_after(ProblemKind kind) {
 
 // Returns how long a problem must last before it is an alert.
 Milliseconds alert_delay(ProblemKind kind, const AlertConfig& config) {
-  if (loss_after(kind) != ProblemKind::count) return 0ms;
+  if (loss_after(kind) != ProblemKind::count || kind == ProblemKind::queue_full) return 0ms;
   // With the default delay, a second run of the doctor confirms the warning first.
   if (kind == ProblemKind::doctor) return 3 * config.delay;
-  if (!is_urgent_problem(kind) && kind != ProblemKind::queue_full) return config.delay;
+  if (!is_urgent_problem(kind)) return config.delay;
   return std::min<Milliseconds>(config.delay, AlertRules::kUrgentDelay);
 }
 

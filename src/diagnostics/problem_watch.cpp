@@ -148,6 +148,19 @@ const Session* session_of_drop(const State& state, const Drop& drop) {
   return is_same ? then : state.find_session(drop.client_id);
 }
 
+// Reports a queue that has lost a message but does not look full, because it has drained since or
+// its messages are large. With `reject`, the drop names the publisher instead.
+void note_overflow(BrokerContext& context, const Session& session, const Drop& drop, Instant now) {
+  if (!context.telemetry.queue_levels.sessions().contains(session.id) ||
+      queue_percent(context, session) >= QueueReport::kFullPercent ||
+      (!session.bridge && context.policy.queue_full.of_topic(drop.topic) == QueueFull::reject))
+    return;
+  Problems& problems = context.telemetry.notes.problems;
+  problems.end(ProblemKind::queue_near_limit, session.client_id);
+  problems.record({ProblemKind::queue_full, session.client_id, {}, "it has lost messages", {}, 0},
+                  now);
+}
+
 void note_sparkplug_drop(BrokerContext& context, const Drop& drop, Instant now) {
   const bool is_slow =
       drop.reason == DropReason::outbox_full || drop.reason == DropReason::queue_full;
@@ -253,9 +266,9 @@ std::size_t ProblemWatch::poll(BrokerContext& context, Instant now) {
   check_limit_hits(context, now);
   check_connection_count(context, now);
   check_load(context, now);
-  context.telemetry.queue_levels.poll(context, now);
   BlockedPublishers blocked;
   std::size_t work = check_drops(context, blocked, now);
+  context.telemetry.queue_levels.poll(context, now);  // note_overflow() needs the earlier levels.
   work += check_queues(context, blocked, now);
   check_unacknowledged(context, now);
   check_device_certificates(context, now);
@@ -337,11 +350,12 @@ std::size_t ProblemWatch::check_drops(BrokerContext& context, BlockedPublishers&
     if (drop.invalid_topic)
       problems.record({ProblemKind::bad_topic, drop.client_id, {}, drop.topic, {}, drop.count},
                       now);
+    if (drop.reason != DropReason::queue_full || asked++ >= kBlockedMax) continue;
     const Session* session = session_of_drop(context.state, drop);
+    if (session != nullptr) note_overflow(context, *session, drop, now);
     // The drop names a refused publisher, unless that client's own queue is full.
-    if (drop.reason == DropReason::queue_full && asked++ < kBlockedMax)
-      if (session == nullptr || !is_full(context, *session, 1))
-        record_blocked_publisher(context, blocked, drop.client_id, drop.topic, budget, now);
+    if (session == nullptr || !is_full(context, *session, 1))
+      record_blocked_publisher(context, blocked, drop.client_id, drop.topic, budget, now);
   }
   return budget.spent();
 }

@@ -24,8 +24,9 @@ std::string MachineWatch::check_space(std::uint64_t free_bytes, Instant now) {
   const std::uint64_t limit = config_.store.low_bytes;
   const std::uint64_t room = free_bytes - std::min(free_bytes, limit);
   forecast_.add(static_cast<double>(room), now);
+  const double noise = std::min(kStoreToothBytes, static_cast<double>(room) / 2);
   const bool is_near = room < limit + (is_filling_ ? limit / 4 : 0);
-  is_filling_ = is_near || forecast_.needs_warning(is_filling_, kStoreToothBytes);
+  is_filling_ = is_near || forecast_.needs_warning(is_filling_, noise);
   if (!is_filling_ || free_bytes < limit) return {};  // Below the limit, the problem is disk_full.
   std::string text = format_bytes(room) + " left until new messages are refused";
   if (const auto left = forecast_.time_left()) text += ", " + describe_time_left(*left);

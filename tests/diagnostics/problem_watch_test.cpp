@@ -74,6 +74,18 @@ TEST_CASE("a queue that will be full within the hour is a problem, by messages o
   }
 }
 
+TEST_CASE("a queue that loses large messages is full, whatever its level") {
+  Config config = quiet();
+  config.limits.max_queued_bytes = 1'000;
+  Lab lab(config);
+  ProblemWatch watch;
+  fill_laptop(lab, "t");
+  lab.join(v5("camera")).publish("t", std::string(600, 'x'), 1);
+  CHECK(findings(lab, watch).empty());
+  lab.join(v5("scanner")).publish("t", std::string(600, 'x'), 1);
+  CHECK(findings(lab, watch) == Lines{"laptop: Its queue is full: it has lost messages."});
+}
+
 TEST_CASE("a device that reconnects every 45 s flaps, unless it only wakes to publish") {
   for (const bool is_orderly : {false, true}) {
     for (const Seconds life : {1s, 44s}) {
