@@ -42,7 +42,7 @@ std::string_view loss_of(const QueueReport& report) {
 }
 
 // Returns a text such as "; plc-b and 2 more cannot publish".
-std::string describe_publishers(const std::set<std::string_view>& publishers) {
+std::string describe_publishers(const std::set<std::string>& publishers) {
   if (publishers.empty()) return {};
   const std::size_t others = publishers.size() - 1;
   return fmt::format("; {}{} cannot publish", *publishers.begin(),
@@ -291,7 +291,7 @@ void ProblemWatch::record_blocked_publisher(BrokerContext& context, BlockedPubli
     if (Problems::cut(receiver->client_id) == publisher) continue;
     if (++count > kQueuesMax) break;
     budget.spend(SearchBudget::kItem);
-    blocked[receiver->id].insert(publisher);
+    blocked[receiver->id].emplace(publisher);
     named = receiver;
   }
   if (named != nullptr)

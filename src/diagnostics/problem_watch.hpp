@@ -46,8 +46,8 @@ class ProblemWatch {
   std::size_t poll(BrokerContext& context, Instant now);
 
  private:
-  // The blocked publishers of each full receiver. The names are valid during one poll().
-  using BlockedPublishers = std::map<SessionId, std::set<std::string_view>>;
+  // The blocked publishers of each full receiver.
+  using BlockedPublishers = std::map<SessionId, std::set<std::string>>;
   // Records a problem if full receivers keep the publisher from publishing to the topic.
   static void record_blocked_publisher(BrokerContext& context, BlockedPublishers& blocked,
                                        std::string_view publisher, std::string_view topic,
