@@ -193,7 +193,7 @@ test('a page that is hidden asks for nothing', async () => {
   await hide(true);
   await until(async () => await page.title() === 'tandemq', 'a neutral title');
   await settled(page);
-  await until(() => page.unfinished.size === 0, 'the stream to end');
+  await until(() => page.streams.size === 0, 'the stream to end');
   let asked = 0;
   page.on('request', () => { ++asked; });
   await page.clock.fastForward(60_000);

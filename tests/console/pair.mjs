@@ -14,6 +14,7 @@ export const tool = createRequire(`${ROOT}src/console/`);
 process.env.NODE_PATH = '/usr/share/nodejs';  // MQTT.js as a package of Debian.
 Module._initPaths();
 export const debian = createRequire(import.meta.url);
+const LIVE_ROUTE = /\/v1\/(streams|watch|subscribe|trace\/start|topics\/(watch|values|follow))$/;
 const TIMEOUT_MS = 60_000;  // As in tests/e2e/support/wait.py.
 // tests/e2e/admin/test_console.py gives the ports of its worker and the strict profile.
 export const given = JSON.parse(process.env.TANDEMQ_GIVEN ?? '{"options": []}');
@@ -208,9 +209,9 @@ export class Browser {
     page.on('request', (request) => page.pending.add(request));
     page.on('response', (response) => page.pending.delete(response.request()));
     page.on('requestfailed', (request) => page.pending.delete(request));
-    page.unfinished = new Set();  // The requests that hold a connection.
-    page.on('request', (request) => page.unfinished.add(request));
-    for (const end of ['requestfinished', 'requestfailed']) page.on(end, (request) => page.unfinished.delete(request));
+    page.streams = new Set();  // The open requests of live commands.
+    page.on('request', (request) => LIVE_ROUTE.test(request.url()) && page.streams.add(request));
+    for (const end of ['requestfinished', 'requestfailed']) page.on(end, (request) => page.streams.delete(request));
     return page;
   }
 

@@ -113,7 +113,7 @@ test('a value is found in the tree and plotted, and the plot continues after a f
   await leaf.click();
   await page.getByRole('button', { name: '41.5', exact: true }).click();
   await publishUntil(42.5, plot('from 41.5 to 42.5'));
-  await until(() => page.unfinished.size === 1, 'the status, the tree and the topic to share a connection');
+  await until(() => page.streams.size === 1, 'the status, the tree and the topic to share a connection');
 
   const killed = await killPrimary();
   await connectDevice();
