@@ -25,6 +25,7 @@ class Prometheus:
         self.url = f"http://127.0.0.1:{free_port()}"
         rules = (ROOT / "etc/prometheus/tandemq.rules.yml").read_text()
         rules = re.sub(r"(?<=interval: )\w+", "1s", rules)
+        rules = rules.replace("disk_filling|", "")  # Other tests write to the same disk.
         (directory / "rules.yml").write_text(re.sub(r"(?<=for: )1m", f"{FOR_S}s", rules))
         job = (ROOT / "etc/prometheus/tandemq.scrape.yml").read_text()
         job = re.sub(r"(?<=interval: )\w+", "1s", job)
