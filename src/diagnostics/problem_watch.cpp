@@ -135,7 +135,11 @@ void resolve_queue_problems(BrokerContext& context, Instant now) {
       const bool ended = session == nullptr && client_id.size() < Problems::kTextMax;
       const bool has_room = session != nullptr && kind != ProblemKind::unacknowledged &&
                             !context.telemetry.queue_levels.sessions().contains(session->id);
-      if (ended || (has_room && now - one.last >= kQuietPeriod))
+      // A new primary needs a while to make its own forecast.
+      const bool awaits_forecast = has_room && one.is_copy &&
+                                   kind == ProblemKind::queue_near_limit &&
+                                   session->outgoing.queued_count() > 0;
+      if (ended || (has_room && !awaits_forecast && now - one.last >= kQuietPeriod))
         problems.resolve(kind, one.subject);
     }
   }

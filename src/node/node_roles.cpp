@@ -206,6 +206,7 @@ Result<void> Node::lead() {
 void Node::set_up_broker(BrokerContext& context) {
   primary_->broker().set_disk_low(disk_guard_.is_low());
   context.logins.known = std::move(known_logins_);
+  record_problems(data_.notes.problems, clock_.now());  // The next check may end a new copy.
   context.telemetry.notes = std::move(data_.notes);
   context.telemetry.notes.roster = &outages_.watch().roster();
   // Token logins may precede the first periodic check.

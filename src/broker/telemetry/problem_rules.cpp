@@ -234,7 +234,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Correct the credentials on the device. 'tandemqctl passwd set' changes the password in the "
      "broker, but then all devices with that user name need the new one.",
      true},
-    {Kind::connection_limit, "connection_limit", 1, 1min, 5min, "Was refused: {detail}.",
+    {Kind::connection_limit, "connection_limit", 1, 1min, 5min,
+     "Was refused: {detail}. It connects from {address}.",
      "Look for connections that are not needed ('tandemqctl clients list'), or raise the limit."},
     {Kind::refused, "refused", 1, 1min, 10min, "Was refused: {detail}.",
      "See its last connections: tandemqctl explain {subject argument}", true},

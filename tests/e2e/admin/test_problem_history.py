@@ -53,8 +53,9 @@ def test_a_problem_is_recorded_once_although_the_primary_changes(pair):
     assert b.ctl("sessions", "delete", "historian", "--force").returncode == 0
     nodes.until(lambda: all(episodes(node, since="1h") == [("historian", True, False)]
                             for node in nodes.nodes), "the end on both nodes")
-    assert [row["kind"] for row in a.ask_rows("events", kind="problem,resolved")
-            if row.get("code") == "queue_near_limit"] == ["problem", "resolved"]
+    nodes.until(lambda: [row["kind"] for row in a.ask_rows("events", kind="problem,resolved") or ()
+                         if row.get("code") == "queue_near_limit"] == ["problem", "resolved"],
+                "one entry for the start and one for the end")
 
 
 def test_both_nodes_list_the_problems_of_the_standbys_machine(pair):

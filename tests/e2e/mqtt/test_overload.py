@@ -72,7 +72,7 @@ def test_connections_per_address(daemon, version):
     joined(one, version, HERE).disconnect()
     assert hits(one, "connections_per_address") == 1
     one.await_text("Was refused: limits.connections_per_address is reached")
-    assert f"last '{HERE}:" in one.text()
+    assert f"It connects from {HERE}." in one.text()
 
 
 @rule("limits.connect_rate_per_address: a storm is closed without CONNACK, so that clients retry", BOTH)
