@@ -24,9 +24,13 @@ std::set<std::string> users_losing_queues(const ConfigProposal& proposal) {
 
 Result<ConfigService::Lines> ConfigService::count_harm(const View& view,
                                                        const ConfigProposal& proposal) {
-  const auto harm =
-      std::make_shared<ChangeHarm>(view.in_force.settings.config, proposal.built.settings.config,
-                                   proposal.bridges, users_losing_queues(proposal));
+  Config before = view.in_force.settings.config;
+  // A standby may not have put its newest version into effect yet.
+  if (view.history.stamp() != view.in_force.stamp)
+    if (const auto newest = build_config(view.in_force.local, view.history, view.in_force))
+      before = newest->settings.config;
+  const auto harm = std::make_shared<ChangeHarm>(before, proposal.built.settings.config,
+                                                 proposal.bridges, users_losing_queues(proposal));
   if (proposal.edits.empty() || harm->is_done()) return proposal.trust_harm;
   if (!view.leads && !view.has_caught_up)
     return Lines{"This node is not in sync, so it cannot count the messages that would be lost."};
