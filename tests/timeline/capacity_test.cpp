@@ -11,7 +11,9 @@
 
 #include <doctest/doctest.h>
 
-namespace tandemq::timeline::capacity_test {
+using namespace tandemq;
+using namespace tandemq::timeline;
+
 namespace {
 
 constexpr Instant kStart{1'800'000'000'000};
@@ -54,7 +56,7 @@ struct Trial {
   unsigned scale = is_full ? 1 : 100;
   Limits limits{Limits().age / scale, Limits().bytes / scale};
   tests::TempDirectory directory;
-  Database database{directory.path(), limits};
+  timeline::Database database{directory.path(), limits};
   Recorder recorder;
   Instant now = kStart;
   std::uint64_t peak_bytes = 0;
@@ -125,5 +127,3 @@ TEST_CASE("the timeline of an idle node writes less than 50 MB a day") {
   if (trial.is_full) fmt::print("Idle: {} bytes written in a day\n", daily);
   CHECK(daily < 50'000'000);
 }
-
-}  // namespace tandemq::timeline::capacity_test

@@ -13,7 +13,9 @@
 #include <doctest/doctest.h>
 #include <sys/resource.h>
 
-namespace tandemq::timeline::database_test {
+using namespace tandemq;
+using namespace tandemq::timeline;
+
 namespace {
 
 using Entries = std::vector<Entry>;
@@ -50,7 +52,7 @@ struct Fixture {
   }
 
   tests::TempDirectory directory;
-  std::optional<Database> database;
+  std::optional<timeline::Database> database;
 };
 
 Entries series(Entry entry, std::size_t count, std::size_t text_bytes = 10) {
@@ -295,7 +297,7 @@ TEST_CASE("a timeline on a full disk says how many entries it has stored, and ke
 TEST_CASE("a timeline that is in use is not damaged, and a deleted one is reported") {
   Fixture node;
   node.append(series({.at = kStart}, 1));
-  const Result<Version> locked = Database(node.directory.path()).version();
+  const Result<Version> locked = timeline::Database(node.directory.path()).version();
   REQUIRE_FALSE(locked.has_value());
   CHECK(locked.error().cause == Error::Cause::system);
   CHECK(node.query().entries.size() == 1);
@@ -305,5 +307,3 @@ TEST_CASE("a timeline that is in use is not damaged, and a deleted one is report
   node.append(series({.at = kStart}, 2));
   CHECK(node.query().entries.size() == 2);
 }
-
-}  // namespace tandemq::timeline::database_test

@@ -5,7 +5,8 @@
 
 #include <doctest/doctest.h>
 
-namespace tandemq::timeline {
+using namespace tandemq;
+using namespace tandemq::timeline;
 
 TEST_CASE("each kind of timeline entry has its own name") {
   for (std::uint8_t number = 0; Kind{number} < Kind::count; ++number)
@@ -49,5 +50,3 @@ TEST_CASE("a query selects the sums that overlap its period, and samples only on
   CHECK_FALSE(is_selected(sum, Query{.code = "expired"}));
   CHECK_FALSE(is_selected(Kind::sample, Query{}));
 }
-
-}  // namespace tandemq::timeline

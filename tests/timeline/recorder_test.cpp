@@ -6,7 +6,8 @@
 
 #include <doctest/doctest.h>
 
-namespace tandemq::timeline {
+using namespace tandemq;
+using namespace tandemq::timeline;
 
 TEST_CASE("the recorder sums equal drops, and keeps the order of a client's connections") {
   Recorder recorder;
@@ -69,5 +70,3 @@ TEST_CASE(
     }
   }
 }
-
-}  // namespace tandemq::timeline
