@@ -95,20 +95,25 @@ std::vector<History::TopicRow> TopicTrail::merge(std::vector<History::TopicRow> 
   for (std::size_t i = 0; i < rows.size(); ++i)
     logged.emplace(std::tuple(rows[i].row.kind, rows[i].row.message, rows[i].session), i);
   std::reverse(ring.begin(), ring.end());
+  // Within one millisecond, the events from before the first common one must come first.
+  std::vector<History::TopicRow> earlier;
+  bool has_met_log = false;
   for (History::TopicRow& event : ring) {
     // The log does not have the publisher's session.
     const SessionId session =
         event.row.kind == HistoryKind::publish_in ? SessionId::none : event.session;
     const auto same = logged.extract(std::tuple(event.row.kind, event.row.message, session));
     if (!same) {
-      rows.push_back(std::move(event));
+      (has_met_log ? rows : earlier).push_back(std::move(event));
       continue;
     }
+    has_met_log = true;
     History::TopicRow& known = rows[same.mapped()];
     event.row.lsn = known.row.lsn;
     if (event.row.client.empty()) event.row.client = known.row.client;
     known = std::move(event);
   }
+  rows.insert(rows.begin(), earlier.begin(), earlier.end());
   std::stable_sort(rows.begin(), rows.end(),
                    [](const auto& a, const auto& b) { return a.row.at < b.row.at; });
   return rows;
