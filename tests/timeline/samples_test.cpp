@@ -5,7 +5,9 @@
 
 #include <doctest/doctest.h>
 
-namespace tandemq::timeline::samples_test {
+using namespace tandemq;
+using namespace tandemq::timeline;
+
 namespace {
 
 float value_of(const Sample& sample, std::string_view key) {
@@ -97,5 +99,3 @@ TEST_CASE("a sample that is cut short is ignored") {
     CHECK(samples_of(entry).empty());
   }
 }
-
-}  // namespace tandemq::timeline::samples_test

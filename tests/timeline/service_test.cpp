@@ -10,7 +10,9 @@
 
 #include <doctest/doctest.h>
 
-namespace tandemq::timeline::service_test {
+using namespace tandemq;
+using namespace tandemq::timeline;
+
 namespace {
 
 Entry event(Kind kind, std::string subject) {
@@ -106,5 +108,3 @@ TEST_CASE("a flood that waits for the disk displaces only its own oldest entries
   CHECK(service.query({.subject = "0"}).value().entries.empty());
   CHECK(service.query({.subject = "19999"}).value().entries.size() == 1);
 }
-
-}  // namespace tandemq::timeline::service_test
