@@ -11,7 +11,7 @@ import { Plant } from './plant.mjs';
 const MINUTES = Number(process.env.MINUTES ?? 6);
 const README = new URL('../../docs/console.png', import.meta.url).pathname;
 const SCREENS = { desktop: { width: 1360, height: 860 }, phone: { width: 390, height: 800 } };
-const README_HEIGHT = 972;  // Ends below the charts.
+const README_HEIGHT = 985;  // Ends below the charts.
 const HEIGHT_MAX = 2000;
 const LOOKS = (process.env.LOOKS ?? 'desktop-light,desktop-dark,phone-light,phone-dark').split(',');
 const DETAILS = ['#/devices/client/andon-board', '#/devices/client/press-03', ...BRIDGE_PAGES,

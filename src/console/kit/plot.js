@@ -3,13 +3,14 @@
 import { html } from 'htm/preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import { compact, moment } from './format.js';
+import { bytes, compact, moment } from './format.js';
 import { isDark } from './theme.js';
 
 const COLOURS = 4;
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 const NEAR_PX = 8;  // A mark or a point within this distance is under the pointer.
+const BYTE_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power);
 const NAMED_MARKS = 3;
 const TONES = ['info', 'good', 'warn', 'bad'];  // A later tone is drawn over an earlier one.
 
@@ -31,7 +32,7 @@ function drawMarks(plot, marks) {
     const places = marks.filter((mark) => mark.tone === tone).map(({ at }) => Math.round(plot.valToPos(at, 'x', true)));
     for (const x of new Set(places.filter((place) => place >= left && place <= left + width))) {
       ctx.globalAlpha = 0.35;
-      ctx.fillRect(x, top, pixel, height);
+      if (tone === 'bad') ctx.fillRect(x, top, pixel, height);
       ctx.globalAlpha = 1;
       ctx.fill(new Path2D(`M${x + pixel / 2} ${top}l${-3.5 * pixel} ${-6 * pixel}h${7 * pixel}z`));
     }
@@ -47,12 +48,12 @@ const periodAt = (plot, from, to) => [from, to].map((x) => Math.round(plot.posTo
 const periodNear = (plot, x) => periodAt(plot, x - NEAR_PX, x + NEAR_PX);
 
 function optionsOf(latest, onPoint) {
-  const { series, height, fromZero, onPick } = latest.current;
+  const { series, height, format, fromZero, onPick } = latest.current;
   const font = `11px ${getComputedStyle(document.body).fontFamily}`;
   const axis = { stroke: colour('--muted'), font, ticks: { show: false } };
   const widest = (labels) => Math.max(2, ...(labels ?? []).map((text) => text.length));
   return {
-    width: 0, height, ms: 1, padding: [8, 6, 0, 0], legend: { show: false },
+    width: 0, height, ms: 1, padding: [8, 16, 0, 0], legend: { show: false },
     cursor: { y: false, drag: { x: Boolean(onPick), setScale: false, dist: NEAR_PX }, points: { size: 6 } },
     scales: {
       x: { range: (_, first, last) => latest.current.span ?? [Math.min(first, last - 10_000), last] },
@@ -63,7 +64,7 @@ function optionsOf(latest, onPoint) {
       { ...axis, size: 22, gap: 6, space: (_, at, first, last) => (last - first < 10 * MINUTE_MS ? 70 : 48),
         grid: { show: false },
         values: (_, times, at, space, step) => times.map((time) => tickText(time, step)) },
-      { ...axis, gap: 6, space: 22, grid: { stroke: colour('--line'), width: 1 },
+      { ...axis, gap: 6, space: 22, grid: { stroke: colour('--line'), width: 1 }, ...(format === bytes && { incrs: BYTE_STEPS }),
         size: (_, labels) => 10 + 7 * widest(labels), values: (_, values) => values.map(latest.current.format) }],
     series: [{}, ...series.map((_, at) => {
       const stroke = colour(`--plot-${at % COLOURS}`);
@@ -97,7 +98,7 @@ export function Plot({ label, times, series, height = 200, format = compact, fro
     observer.observe(element);
     plot.current = drawn;
     return () => { observer.disconnect(); drawn.destroy(); };
-  }, [series.length, height, fromZero, isDark.value]);
+  }, [series.length, height, fromZero, format === bytes, isDark.value]);
   useEffect(() => { plot.current.setData(data); },
     [times, times.length, times.at(-1), series[0]?.values, String(span), marks.length, marks.at(-1)?.at]);
   const named = near ? marks.filter(({ at }) => at >= near[0] && at <= near[1])

@@ -10,7 +10,7 @@ import { EventList, useEvents } from './timeline_events.js';
 
 const STATUS_MS = 20_000;
 const PROBLEMS_SHOWN = 3;
-const EVENTS_SHOWN = 5;
+const EVENTS_SHOWN = 4;
 
 const ViewAll = ({ label, href }) => html`<a class="small" href=${href} aria-label=${label}>View all</a>`;
 
@@ -20,7 +20,7 @@ const WorstProblems = () => html`<${Card} title="Problems" flush
     <${ProblemList} brief rows=${rows.filter((one) => !one.resolved).slice(0, PROBLEMS_SHOWN)} />`}<//><//>`;
 
 function RecentEvents() {
-  const events = useEvents({ limit: EVENTS_SHOWN }, { every: pollInterval(STATUS_MS) });
+  const events = useEvents({ kind: 'outage,problem,change', limit: EVENTS_SHOWN }, { every: pollInterval(STATUS_MS) });
   return html`<${Card} title="Recent events" flush
       actions=${html`<${ViewAll} label="View all events" href=${link('timeline')} />`}>
     <${Loaded} of=${events}>${({ rows }) => (rows.length === 0

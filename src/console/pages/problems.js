@@ -55,7 +55,8 @@ const dismiss = () => confirm({
 function Problem({ problem, brief, isPast, onOthers }) {
   const { kind, resolved, finding, remedy, others, since_at: since, last_at: last } = problem;
   const page = !brief && !resolved && remedyPage(kind);
-  const timeline = timelineLink({ since: since - LEAD_MS, client: isClientProblem(kind, problem.subject) && problem.subject });
+  const timeline = kind === 'clients_missing' ? timelineLink({ period: '30d', kind: 'outage,missing' })
+    : timelineLink({ since: since - LEAD_MS, client: isClientProblem(kind, problem.subject) && problem.subject });
   return html`<li class=${resolved ? 'neutral' : problemTone(kind)}><${Icon} name=${resolved ? 'check' : 'problems'} />
     <div>
       <div class="problem-head"><strong>${words(kind)}</strong><${Subject} problem=${problem} />

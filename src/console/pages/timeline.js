@@ -1,15 +1,18 @@
 // Timeline: what happened on both nodes, by time, device, topic and kind. The address holds the filter.
 import {
-  Button, Card, Empty, Field, Form, Loaded, Notice, Page, Segments, html, link, plural, query, sentence, timelineLink,
-  useDraft, useState,
+  Button, Card, Empty, Field, Form, Loaded, Notice, Page, Segments, html, link, moment, query, sentence, timelineLink,
+  useDraft, useMemo, useState,
 } from '../kit.js';
 import { CHARTS, LoadChart, MarkLegend, PERIODS, periodArguments, periodStart, useLoad } from './timeline_chart.js';
 import { EventList, Notes, useEvents } from './timeline_events.js';
 import { Outage } from './timeline_outage.js';
+import { crowdsIn, isIncident } from './timeline_words.js';
 
 const DEFAULT_PERIOD = '24h';
 const POLL_MS = 10_000;
-const PAGE_ROWS = 500;
+const CROWDS_POLL_MS = 60_000;
+const INCIDENTS = 'role,outage,problem,change';
+const PAGE_ROWS = 1000;
 const ROWS_MAX = 3000;  // Older entries replace these.
 const KINDS = [
   ['all', 'Everything'], ['outage,missing', 'Outages'], ['role', 'Starts and role changes'], ['problem,resolved', 'Problems'],
@@ -29,14 +32,12 @@ function rangeOf({ period, since, until }) {
 
 function Filter({ range, selection }) {
   const { client = '', topic = '', kind = '' } = selection;
-  // A field has whole minutes, so a time that was not edited keeps its seconds. "To" includes its minute.
-  const edited = (text, old, rest) => (text === localText(old) ? old : text && Date.parse(text) + rest);
   const apply = ({ from, to, ...chosen }) => {
-    const [since, until] = [edited(from, range.since, 0), edited(to, range.until, 59_999)];
+    const [since, until] = [from && Date.parse(from), to && Date.parse(to) + 59_999];  // "To" includes its minute.
     if (until && since > until) throw new Error('The period ends before it begins.');
     show({ ...(since || until ? { since, until } : { period: range.period }), ...chosen });
   };
-  const kinds = [['', client || topic ? 'Any kind' : 'Important events'], ...KINDS];
+  const kinds = [['', client || topic ? 'Any kind' : 'Incidents'], ...KINDS];
   if (!kinds.some(([value]) => value === kind)) kinds.push([kind, kind]);
   // A new address replaces the fields, but not the button, which may have the focus.
   const address = timelineLink({ ...range, ...selection });
@@ -62,21 +63,33 @@ function Chart({ range, selection }) {
 
 function Events({ range, selection }) {
   const [limit, setLimit] = useState(PAGE_ROWS);
-  const events = useEvents({ ...periodArguments(range), ...selection, limit }, { every: POLL_MS, keep: true });
+  const isBrief = Object.keys(selection).length === 0;
+  const period = periodArguments(range);
+  const events = useEvents({ ...period, ...(isBrief ? { kind: INCIDENTS } : selection), limit }, { every: POLL_MS, keep: true });
+  // Disconnections have a request of their own, so that they cannot push the other incidents out.
+  const left = useEvents(isBrief ? { ...period, kind: 'disconnected', limit: ROWS_MAX } : null, { every: CROWDS_POLL_MS });
+  const rows = useMemo(() => {
+    if (!isBrief || !events.rows) return events.rows;
+    const crowds = crowdsIn(left.rows ?? []).filter(({ at }) => !events.hasMore || at >= events.rows[0].at);
+    return [...events.rows.filter(isIncident), ...crowds].sort((a, b) => a.at - b.at);
+  }, [events.rows, left.rows]);
   const showOlder = () => {
     if (limit < ROWS_MAX) return setLimit(limit + PAGE_ROWS);
     // The next page repeats the oldest time, which more entries may share, unless that time fills a page.
     const [{ at }] = events.rows;
     return show({ since: periodStart(range), until: at === events.rows.at(-1).at ? at - 1 : at, ...selection });
   };
-  const isBrief = Object.keys(selection).length === 0;
-  return html`<${Card} flush title="Events" description=${`Newest first, in the time zone ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`}
-      actions=${isBrief && html`<${Button} small href=${timelineLink({ ...range, kind: 'all' })}>Include connections and drops<//>`}>
-    <${Loaded} of=${events}>${({ rows, notes, hasMore, loading }) => html`
+  const ends = `${range.since ? ` from ${moment(range.since)}` : ''}${range.until ? ` until ${moment(range.until)}` : ''}`;
+  return html`<${Card} flush title=${`Events${ends}`} description=${`Newest first, in the time zone ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`}
+      actions=${isBrief && html`<${Button} small href=${timelineLink({ ...range, kind: 'all' })}>Show everything<//>`}>
+    <${Loaded} of=${events}>${({ notes, hasMore, loading }) => html`
       <${EventList} rows=${rows} />
       ${rows.length === 0 && html`<${Empty} icon="history" title="No such events are recorded in this period" />`}
       <${Notes} notes=${notes} />
-      ${hasMore && html`<div class="table-more"><span>The newest ${plural(rows.length, 'entry', 'entries')} of this period</span>
+      ${left.error && html`<${Notice} tone="bad">The disconnections could not be read. ${sentence(left.error)}<//>`}
+      ${left.hasMore && html`<${Notice}>Devices that left together are listed only since ${moment(left.rows[0].at)}.
+        ${' '}For earlier ones, choose an earlier period.<//>`}
+      ${hasMore && html`<div class="table-more"><span>The list goes back to ${moment(events.rows[0].at)}.</span>
         <${Button} small busy=${loading} onClick=${showOlder}>Show older<//></div>`}`}<//><//>`;
 }
 

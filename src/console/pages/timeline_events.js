@@ -25,6 +25,8 @@ export function useEvents(args, options) {
 
 export const Notes = ({ notes }) => notes.map((note) => html`<${Notice}>${sentence(note)}<//>`);
 
+const textOf = (text) => statement(text.replace(/^Resolved: /, ''));
+
 const Subject = ({ client, name }) => (client ? html`<${DeviceLink} client=${client} />`
   : name && html`<span class="name">${harmless(shorten(name, NAME_MAX))}</span>`);
 
@@ -37,7 +39,7 @@ function Event({ row, isInReport }) {
   const heading = headingOf(row);
   return html`<${Line} at=${at} heading=${heading}><${Subject} ...${heading} />
     ${topic && (/[+#]/.test(topic) ? html`<code>${harmless(shorten(topic, NAME_MAX))}</code>` : html`<${TopicLink} topic=${topic} />`)}
-    ${text && html`<span class="event-text"><${Sentence} text=${statement(text.replace(/^Resolved: /, ''))} /></span>`}
+    ${text && html`<span class="event-text"><${Sentence} text=${textOf(text)} /></span>`}
     ${row.count > 1 && html`<span class="counter">
       ${plural(row.count, kind === 'dropped' ? 'message' : 'time')}${last > at && ` until ${moment(last)}`}</span>`}
     ${!isInReport && (kind === 'missing' || beginsOutage(row) || (kind === 'outage' && heading.tone === 'bad'))
@@ -47,20 +49,21 @@ function Event({ row, isInReport }) {
 
 function Run({ rows }) {
   const [isOpen, setOpen] = useState(false);
-  const subjects = [...new Map(rows.toReversed().map((row) => [row.subject, row])).values()];
-  const [{ text }] = rows;
-  return html`<${Line} at=${rows.at(-1).at} heading=${headingOf(rows[0])}>
+  const subjects = [...new Map(rows.map((row) => [row.subject, row])).values()];
+  const [{ at, text }] = rows;
+  const end = moment(Math.max(...rows.map((row) => row.last_at ?? row.at)));
+  return html`<${Line} at=${at} heading=${headingOf(rows[0])}>
       ${subjects.slice(0, NAMED_SUBJECTS).map((row) => html`<${Subject} ...${headingOf(row)} />`)}
       ${subjects.length > NAMED_SUBJECTS && html`<span>and ${plural(subjects.length - NAMED_SUBJECTS, 'other')}</span>`}
-      ${text && rows.every((row) => row.text === text) && html`<span class="event-text">${statement(text)}</span>`}
+      ${text && html`<span class="event-text">${rows.some((row) => row.text !== text) && 'First entry: '}${textOf(text)}</span>`}
       <button type="button" class="small" aria-expanded=${String(isOpen)} onClick=${() => setOpen(!isOpen)}>
-        ${isOpen ? 'Hide' : 'Show'} ${count(rows.length)} entries</button><//>
-    ${isOpen && html`<li class="event-run"><ol class="events">${rows.map((row) => html`<${Event} row=${row} />`)}</ol></li>`}`;
+        ${isOpen ? 'Hide' : 'Show'} ${count(rows.length)} entries${end !== moment(at) && ` until ${end}`}</button><//>
+    ${isOpen && html`<li class="event-run"><ol class="events">${rows.toReversed().map((row) => html`<${Event} row=${row} />`)}</ol></li>`}`;
 }
 
 // Takes the rows oldest first, as the broker sends them.
 export const EventList = ({ rows, isInReport }) => useMemo(() => (
-  [...Map.groupBy(rows.toReversed(), ({ at }) => new Date(at).toDateString())].map(([date, ofDay]) => html`
+  [...Map.groupBy(rows, ({ at }) => new Date(at).toDateString())].reverse().map(([date, ofDay]) => html`
     <div key=${date}><h3 class="event-day">${day(ofDay[0].at)}</h3>
-      <ol class="events">${inRuns(ofDay).map((run) => (run.length === 1 ? html`<${Event} row=${run[0]} isInReport=${isInReport} />`
-    : html`<${Run} key=${`${run[0].kind} ${run.at(-1).at} ${run.at(-1).subject}`} rows=${run} />`))}</ol></div>`)), [rows]);
+      <ol class="events">${inRuns(ofDay).reverse().map((run) => (run.length === 1 ? html`<${Event} row=${run[0]} isInReport=${isInReport} />`
+    : html`<${Run} key=${`${run[0].kind} ${run[0].code} ${run[0].at} ${run[0].subject}`} rows=${run} />`))}</ol></div>`)), [rows]);

@@ -17,8 +17,9 @@ const AFTER_OUTAGE = {
   clients_awaited: ['warn', 'Devices were not back yet'], set_aside: ['bad', 'Messages were set aside'],
 };
 const ROLE_TROUBLE = /_lost$|^(frozen|fenced|stepped_down|declined|behind|alone)$/;
-const GROUP_MIN = 3;
-const GROUP_PAUSE_MS = 60_000;
+const TOGETHER_MS = 10_000;
+const REPEAT_MS = 600_000;
+const CROWD_MIN = 5;  // Devices.
 
 export const words = (name) => capital(name.replaceAll('_', ' ')
   .replace(/\b(tls|http|mqtt|api|vip|id)\b/g, (word) => word.toUpperCase()));
@@ -31,7 +32,7 @@ export const beginsOutage = (row) => row.kind === 'outage' && row.downtime_ms !=
 export function headingOf(row) {
   const { kind, code, subject } = row;
   const heading = (icon, [tone, title], rest) => ({ icon, tone, title, ...rest });
-  const about = isClientProblem(code, subject) ? { client: subject } : { name: subject };
+  const about = isClientProblem(code, subject) ? { client: subject } : { name: code === 'clients_missing' ? '' : subject };
   if (CLIENT_EVENTS[kind]) return heading('devices', CLIENT_EVENTS[kind], subject ? { client: subject } : { name: 'many devices' });
   if (beginsOutage(row)) return code === 'switchover' ? heading('swap', ['info', 'Switchover']) : heading('problems', ['bad', 'Outage']);
   switch (kind) {
@@ -39,25 +40,40 @@ export function headingOf(row) {
     case 'role': return heading('server', [ROLE_TROUBLE.test(code) ? 'warn' : 'neutral', `Node ${subject}`]);
     case 'problem': return heading('problems', [problemTone(code), words(code)], about);
     case 'resolved': return heading('check', ['good', `Resolved: ${words(code)}`], about);
-    case 'alert': return heading('alerts', ['neutral', 'Alert'], about);
+    case 'alert': return heading('alerts', ['neutral', `Alert: ${words(code)}`], about);
     case 'change': return heading('edit', ['info', 'Change'], { name: subject && `by ${subject}` });
     default: return heading('info', ['neutral', words(kind)], { name: subject });
   }
 }
 
-// Returns lists of rows in the same order. A list has one row, or a run of the same event, so that
-// 300 devices that leave together take one line.
+// Groups rows, oldest first, into runs of one event: 300 devices that leave together take one line,
+// and so does a problem that keeps returning. The runs are in the order of their first rows.
 export function inRuns(rows) {
   const runs = [];
+  const latest = new Map();
   for (const row of rows) {
-    const last = runs.at(-1)?.at(-1);
-    const continues = last?.kind === row.kind && last.code === row.code && Math.abs(last.at - row.at) < GROUP_PAUSE_MS
-      && !['role', 'outage', 'change'].includes(row.kind);
-    if (continues) runs.at(-1).push(row);
-    else runs.push([row]);
+    const { at, kind, code, subject } = row;
+    const [event, ownEvent] = [`${kind} ${code}`, `${kind} ${code} ${subject}`];
+    const within = (key, ms) => at - latest.get(key)?.at < ms && latest.get(key).run;
+    const standsAlone = ['role', 'outage', 'change'].includes(kind);
+    const mayRepeat = !['connected', 'disconnected', 'missing'].includes(kind);
+    const repeated = mayRepeat && within(ownEvent, REPEAT_MS);
+    const run = (!standsAlone && (repeated || within(event, TOGETHER_MS))) || [];
+    if (run.length === 0) runs.push(run);
+    run.push(row);
+    latest.set(ownEvent, { at, run });
+    // Another subject must not join an old run, which would date its event too early.
+    if (!repeated) latest.set(event, { at, run });
   }
-  return runs.flatMap((run) => (run.length >= GROUP_MIN ? [run] : run.map((row) => [row])));
+  return runs;
 }
+
+// Returns false for the usual steps that follow a start or a takeover.
+export const isIncident = ({ kind, code }) => kind !== 'role' || ROLE_TROUBLE.test(code) || ['started', 'stopped'].includes(code);
+
+// Returns the disconnections of devices that left together, although the broker kept serving.
+export const crowdsIn = (rows) => inRuns(rows.filter(({ code }) => code !== 'broker_stopped'))
+  .filter((run) => new Set(run.map(({ subject }) => subject)).size >= CROWD_MIN).flat();
 
 // Inserts a row without values wherever the rows of `history` lack more time than a row covers.
 export const withGaps = (rows) => rows.flatMap((row, at) => (at > 0 && row.gap_ms > Math.min(row.covered_ms, rows[at - 1].covered_ms)
