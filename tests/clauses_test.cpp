@@ -32,7 +32,7 @@ TEST_SUITE("generated") {
     const std::string table = to_markdown(conformance);
     if (std::getenv("TANDEMQ_WRITE_DOCS") != nullptr)
       std::ofstream(std::filesystem::path(root()) / kTable) << table;
-    const bool current = read_file(kTable) == table;  // Not in CHECK, which would print both.
+    const bool current = tidy::read_file(kTable) == table;  // Not in CHECK, which would print both.
     CHECK_MESSAGE(current, "docs/reference/mqtt.md is old: run make docs");
   }
 }

@@ -30,7 +30,7 @@ bool has_row(std::string_view table, const std::string& path, std::string_view i
 }  // namespace
 
 TEST_CASE("docs/internals/invariants.md has a reason for each ENSURE") {
-  const std::string table = read_file("docs/internals/invariants.md");
+  const std::string table = tidy::read_file("docs/internals/invariants.md");
   std::size_t count = 0;
   for (const Source& source : read_sources({"src", "replication", "failover"}, {".cpp", ".hpp"})) {
     if (source.stem() == "ensure") continue;

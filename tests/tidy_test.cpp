@@ -39,13 +39,13 @@ std::string lines(std::size_t count, const std::string& line) {
 }  // namespace
 
 TEST_CASE("every directory of the sources has its row in docs/layers.tsv, and the table is sound") {
-  const Layers layers = parse_layers(read_file("docs/layers.tsv"));
+  const Layers layers = parse_layers(tidy::read_file("docs/layers.tsv"));
   expect_none(layers.findings);
   expect_none(check_directories(layers, directories_in("src")));
 }
 
 TEST_CASE("no source includes what its layer does not stand on") {
-  const Layers layers = parse_layers(read_file("docs/layers.tsv"));
+  const Layers layers = parse_layers(tidy::read_file("docs/layers.tsv"));
   Findings findings;
   for (const Source& source : read_sources(kLayerDirectories, {".cpp", ".hpp"})) {
     add(findings, check_includes(layers, source));
@@ -55,7 +55,7 @@ TEST_CASE("no source includes what its layer does not stand on") {
 }
 
 TEST_CASE("no pure source names a clock, a socket, a thread, a disk or randomness") {
-  const Layers layers = parse_layers(read_file("docs/layers.tsv"));
+  const Layers layers = parse_layers(tidy::read_file("docs/layers.tsv"));
   Findings findings;
   for (const Source& source : read_sources(kLayerDirectories, {".cpp", ".hpp"}))
     if (layers.is_pure(source)) add(findings, check_pure(source));
