@@ -229,9 +229,10 @@ TEST_CASE("who never subscribed to the topic, and who was never here, is told so
   client.subscribe("a/#");
   CHECK(explain(lab, "c", "b")
             .says("Its only subscription does not match 'b', so it does not get this topic."));
-  CHECK(explain(lab, "nobody").sentences == Lines{"The client 'nobody' has no session, and it is "
-                                                  "neither in the log nor in the recent events: it "
-                                                  "has never connected, or it was long ago."});
+  CHECK(explain(lab, "nobody").sentences ==
+        Lines{"The client 'nobody' has no session, and it is "
+              "neither in the log nor in the recent events: it "
+              "has never connected, or not in the period that was searched."});
 }
 
 TEST_CASE("a session id that is used again is nobody else's history, in the ring and in the log") {
