@@ -112,7 +112,7 @@ TEST_CASE("a broker that starts with a queue that is nearly full says so") {
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 9; ++i) publisher.publish("t", "x", 1);
   lab.restart();
-  CHECK(levels_reached(lab) == 2);
+  CHECK(lab.context().telemetry.queue_levels.filling().size() == 1);
 }
 
 TEST_CASE("a queue that is full or idle does not grow") {
