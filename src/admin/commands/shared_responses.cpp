@@ -91,7 +91,7 @@ CommandDescription:
   arguments: [object] The members of the request's body.
     name: text The key in the body.
     kind: (word|words|option|flag) The form on the command line. "words" is a list of strings.
-    type: (text|number|boolean|path) The type of the value. A path is a string.
+    type: (text|number|boolean|path|time) The type of the value. A path or a time is a string.
     required: boolean Whether the argument must be given.
     description: text The help text.
     secret?: boolean Whether the value is hidden from the audit trail.

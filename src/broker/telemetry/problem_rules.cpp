@@ -87,7 +87,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "restart the node."},
     {Kind::clients_missing, "clients_missing", 1, 10s, 10s, "Not back after an outage: {detail}.",
      "'tandemqctl events --kind missing' names them. Check that they reconnect by themselves, and "
-     "can reach either node. If one is gone for good, run 'tandemqctl clients kick' with its id."},
+     "can reach the broker. If one is gone for good, run 'tandemqctl clients kick' with its id."},
     {Kind::archive_stalled, "archive_stalled", 1, 10s, 10s, "Its log cannot be archived: {detail}.",
      "Repair store.archive_dir; the node then continues by itself. Until then the log grows, and a "
      "restore cannot reach the present."},
@@ -95,9 +95,9 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Repair audit.destination, or the normal log if there is none. The node tries again with each "
      "line."},
     {Kind::timeline_failed, "timeline_failed", 1, 10s, 10s,
-     "Its timeline may lack events. {detail}",
+     "{detail} Its timeline may lack events.",
      "Check the disk and the permissions of data.dir/timeline. Messages are not affected. The node "
-     "replaces a damaged file by itself, and copies the events of the other node."},
+     "replaces a damaged file by itself."},
     {Kind::no_backup, "no_backup", 1, 10s, 10s, "Its nightly backup {detail}.",
      "Read 'journalctl -u tandemq-backup' on that node, fix the cause, and run 'systemctl start "
      "tandemq-backup'."},
