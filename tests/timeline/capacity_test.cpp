@@ -1,7 +1,7 @@
 // Trials of the timeline's size, with simulated time. They run at a hundredth of their size and
 // limits. With TANDEMQ_SIM_FULL_TIMELINE, they run in full, print their figures and time queries.
 #include "os/files.hpp"
-#include "tests/store/samples.hpp"
+#include "tests/timeline/scratch_directory.hpp"
 #include "timeline/database.hpp"
 #include "timeline/recorder.hpp"
 
@@ -55,7 +55,7 @@ struct Trial {
   bool is_full = std::getenv("TANDEMQ_SIM_FULL_TIMELINE") != nullptr;
   unsigned scale = is_full ? 1 : 100;
   Limits limits{Limits().age / scale, Limits().bytes / scale};
-  tests::TempDirectory directory;
+  tests::ScratchDirectory directory{is_full};
   timeline::Database database{directory.path(), limits};
   Recorder recorder;
   Instant now = kStart;

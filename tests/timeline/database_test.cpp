@@ -2,6 +2,7 @@
 
 #include "os/files.hpp"
 #include "tests/store/samples.hpp"
+#include "tests/timeline/scratch_directory.hpp"
 
 #include <algorithm>
 #include <array>
@@ -51,7 +52,7 @@ struct Fixture {
     }
   }
 
-  tests::TempDirectory directory;
+  tests::ScratchDirectory directory;
   std::optional<timeline::Database> database;
 };
 
