@@ -22,13 +22,15 @@ DATA = "/var/lib/tandemq"
 
 def files_of(*machines):
     """Returns the mode and owner by host and path, and for settings a hash of the content. Omits
-    the files that a running broker may write at any time: its store, temporary files, and the key
-    that it creates when it first reads a password file, even an old one from its store."""
+    the files that a running broker may write at any time: its store, timeline and roster, temporary
+    files, and the key that it creates when it first reads a password file, even an old one from its
+    store."""
     files = {}
     for one in machines:
         sums = one.run("find", SETTINGS, "-type", "f", "-exec", "sha256sum", "{}", "+")
         hashes = {line[66:]: line[:12] for line in sums.splitlines()}
         for line in one.run("find", SETTINGS, DATA, "(", "-path", f"{DATA}/store/*", "-o", "-path",
+                            f"{DATA}/timeline/*", "-o", "-path", f"{DATA}/roster", "-o", "-path",
                             f"{DATA}/*.new", "-type", "f", "-o", "-name", "decoy.key", ")",
                             "-prune", "-o", "-printf", "%p\t%M %u\n").splitlines():
             path, about = line.split("\t")
