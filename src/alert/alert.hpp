@@ -31,8 +31,8 @@ struct Alert {
   Instant at{};
 };
 
-inline constexpr std::array<std::string_view, 6> kAlertEventNames = {
-    "failover", "whole", "problem", "resolved", "test", "outage"};
+inline constexpr std::array<std::string_view, 6> kAlertEventNames = {"failover", "whole", "problem",
+                                                                     "resolved", "test",  "outage"};
 
 // The content of one mail and one call of the webhook.
 struct AlertMessage {
