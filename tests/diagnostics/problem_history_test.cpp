@@ -89,6 +89,16 @@ TEST_CASE("each node records the problems of its own machine") {
   CHECK(pair.episodes("b") == "a 0-;b 1-2?;");
 }
 
+TEST_CASE("a warning that comes true ends, but is not recorded as resolved") {
+  RecordingPair pair;
+  pair.begin("a", ProblemKind::queue_near_limit, "x");
+  pair.nodes["a"].problems.end(ProblemKind::queue_near_limit, "x");
+  pair.begin("a", ProblemKind::queue_full, "x");
+  CHECK((pair.entries.back().kind == timeline::Kind::problem));
+  CHECK(pair.entries.back().text.starts_with("This warning has come true"));
+  CHECK(pair.episodes() == "x 0-1;x 1-;");
+}
+
 TEST_CASE("a flood of one kind is summed, and each evicted problem has an end") {
   RecordingPair pair;
   for (int i = 0; i < 600; ++i) pair.begin("a", ProblemKind::refused, std::to_string(i));
