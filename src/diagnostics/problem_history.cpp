@@ -81,7 +81,9 @@ class EpisodeReader {
       one.known_at = at;
       const bool is_local = stays_on_node(key.first);
       if (forgets) {
-        if (entry.node == one.holder && (is_local || code == "started")) one.lost_at = at;
+        // The CrashRecord outlives a change of role.
+        const bool ends_with_role = is_local && key.first != ProblemKind::unclean_start;
+        if (entry.node == one.holder && (ends_with_role || code == "started")) one.lost_at = at;
       } else if (!is_local) {
         one.holder = entry.node;
         if (!inherits) one.lost_at = at;

@@ -99,6 +99,13 @@ TEST_CASE("a warning that comes true ends, but is not recorded as resolved") {
   CHECK(pair.episodes() == "x 0-1;x 1-;");
 }
 
+TEST_CASE("an unclean start is one episode across a change of role") {
+  RecordingPair pair;
+  pair.begin("b", ProblemKind::unclean_start, "b");
+  pair.role("b", "rejoins");
+  CHECK(pair.episodes("b") == "b 0-;");
+}
+
 TEST_CASE("a flood of one kind is summed, and each evicted problem has an end") {
   RecordingPair pair;
   for (int i = 0; i < 600; ++i) pair.begin("a", ProblemKind::refused, std::to_string(i));
