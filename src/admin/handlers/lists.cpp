@@ -394,6 +394,42 @@ RowSource follow_drops(const AdminContext& admin, timeline::Query query, std::ui
   };
 }
 
+// Replaces each long run of drops of one client and reason with its sum, oldest first. A sum of
+// several topics has the topic "#".
+std::vector<timeline::Entry> sum_drop_runs(std::vector<timeline::Entry> drops) {
+  constexpr std::size_t kRunRowsMax = 20;
+  constexpr Milliseconds kRunPauseMax = 1min;
+  struct DropRun {
+    timeline::Entry sum;
+    std::vector<std::size_t> rows;
+  };
+  std::vector<DropRun> runs;
+  std::map<std::pair<std::string, std::string>, std::size_t> newest;  // Indices into `runs`.
+  for (std::size_t i = 0; i < drops.size(); ++i) {
+    const timeline::Entry& one = drops[i];
+    std::size_t& place =
+        newest.try_emplace(std::pair(one.subject, one.code), runs.size()).first->second;
+    if (place == runs.size() || one.at - timeline::end_of(runs[place].sum) > kRunPauseMax) {
+      place = runs.size();
+      runs.push_back({one, {i}});
+      continue;
+    }
+    timeline::Entry& sum = runs[place].sum;
+    sum.count += one.count;
+    sum.last = std::max(timeline::end_of(sum), timeline::end_of(one));
+    if (sum.topic != one.topic) sum.topic = std::string("#");
+    if (sum.text != one.text) sum.text.clear();
+    runs[place].rows.push_back(i);
+  }
+  for (const DropRun& one : runs) {
+    if (one.rows.size() <= kRunRowsMax) continue;
+    for (const std::size_t i : one.rows) drops[i].count = 0;
+    drops[one.rows.front()] = one.sum;
+  }
+  std::erase_if(drops, [](const timeline::Entry& one) { return one.count == 0; });
+  return drops;
+}
+
 Result<RowSource> list_drops(const AdminContext& admin, const Json& arguments) {
   constexpr std::size_t kDropRowsMax = 100'000;
   auto query = period_of(arguments);
@@ -410,7 +446,7 @@ Result<RowSource> list_drops(const AdminContext& admin, const Json& arguments) {
   const auto page = read_timeline(admin, *query);
   if (!page) return tl::unexpected(page.error());
   std::vector<Json> rows;
-  for (const timeline::Entry& entry : page->entries)
+  for (const timeline::Entry& entry : sum_drop_runs(page->entries))
     rows.push_back(drop_json(entry, rows.size() + 1));
   std::vector<std::string> notes = gap_notes(admin, *query, *page);
   if (page->has_more) {
