@@ -327,9 +327,13 @@ void accept(Step& step, Connection& connection, std::string_view data) {
 
   if (packet->will && !check_will(step, connection, *packet)) return;
   if (is_of_other_user(step, connection))
-    return refuse(step, connection, ReasonCode::not_authorized,
-                  "the session of this client id belongs to another user (auth.sessions_by_user); "
-                  "'tandemqctl sessions delete' ends it");
+    return refuse(
+        step, connection, ReasonCode::not_authorized,
+        step.connection_of(connection.client_id) != nullptr
+            ? "a client of another user is connected with this client id (auth.sessions_by_user); "
+              "give each device its own id"
+            : "the session of this client id belongs to another user (auth.sessions_by_user); "
+              "'tandemqctl sessions delete' ends it");
   if (!may_log_in(step, connection) || !may_store_session(step, connection, *packet)) return;
   const bool has_gone = has_given_up(connection);
   if (has_gone && step.connection_of(connection.client_id) != nullptr)
