@@ -55,10 +55,9 @@ Json to_json(const ProblemEpisode& episode) {
   }
   json["ended_at"] = episode.ended_at.ms;
   json["interrupted"] = episode.was_interrupted;
-  json["text"] =
-      fmt::format("From {} {} {}: {}", since,
-                  episode.was_interrupted ? "until a restart or change of role at" : "to",
-                  show_log_time(episode.ended_at.ms), finding_of(episode.problem));
+  json["text"] = fmt::format("From {} {} {}: {}", since,
+                             episode.was_interrupted ? "to an unknown time, at the latest" : "to",
+                             show_log_time(episode.ended_at.ms), finding_of(episode.problem));
   return json;
 }
 
