@@ -260,9 +260,9 @@ struct Report {
     crash,     // See node/crash_record.hpp.
     diverged,  // See admin/diverged_service.hpp.
     ports,     // See pair/port_report.hpp.
-    roster,    // See broker/telemetry/roster.hpp.
     expiries,  // See node/expiry_watch.hpp.
     networks,  // See ConsoleLogins::known_networks().
+    roster,    // See broker/telemetry/roster.hpp.
     timeline,  // See timeline/service.hpp.
   };
   static constexpr std::size_t kBytesMax = 4U << 20U;
