@@ -1,5 +1,5 @@
 // The values for the charts of the web console and for `tandemqctl history`. The primary takes a
-// Sample every ten seconds, and the timeline stores the samples of a minute in one Entry. Pure.
+// Sample every ten seconds, and the timeline stores three samples in one Entry. Pure.
 #pragma once
 
 #include "base/histogram.hpp"

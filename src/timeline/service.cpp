@@ -23,7 +23,7 @@ constexpr Milliseconds kWriteInterval = 1s;  // For the events of clients, and a
 constexpr Milliseconds kStalledAfter = 5s;   // For one call of the database.
 constexpr Milliseconds kStopTimeout = 3s;
 constexpr Milliseconds kLossReportedFor = 10min;
-constexpr Milliseconds kSamplesSpan = 5 * Sampler::kInterval;  // An entry has six samples.
+constexpr Milliseconds kSamplesSpan = 2 * Sampler::kInterval;  // An entry has three samples.
 constexpr std::size_t kRareBytesMax = 2U << 20U;
 constexpr std::size_t kRoutineBytesMax = 16U << 20U;
 // A batch is small, and followed by a pause of several round trips, to leave the link to the log.

@@ -35,7 +35,7 @@ class Service {
   // are stored and shared within a second, and the other kinds at once.
   void add(Entry entry);
   void add_all(std::vector<Entry> entries);
-  // Shares a sample at once, and stores it within a minute.
+  // Shares a sample at once, and stores it within 30 seconds.
   void add_sample(const Sample& sample);
 
   // Returns the matching entries, including all that were added before the call. If the file cannot

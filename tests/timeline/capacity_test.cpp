@@ -29,12 +29,12 @@ struct Trial {
                   .data = std::string(40, 'd')});
   }
 
-  // Writes like the Service, which stores the samples of a minute as one entry.
+  // Writes like the Service, which stores the samples of 30 seconds as one entry.
   void pass(Milliseconds time) {
     now += time;
     std::vector<Entry> entries = recorder.take();
-    if ((now - kStart) % 1min == 0ms)
-      entries.push_back({.at = now, .kind = Kind::sample, .data = std::string(340, 's')});
+    if ((now - kStart) % 30s == 0ms)
+      entries.push_back({.at = now, .kind = Kind::sample, .data = std::string(170, 's')});
     for (Entry& entry : entries) entry.node = "broker-a";
     REQUIRE(database.append(entries, now).has_value());
     peak_bytes = std::max(peak_bytes, directory_bytes(directory.path()));
@@ -79,7 +79,8 @@ TEST_CASE("the timeline holds all of a month with 300 devices and 30 messages a 
     for (const Kind kind : {Kind::disconnected, Kind::dropped, Kind::connected})
       trial.record(kind, minute % 300);
     if (minute % 300 == 7) of_device += 3;
-    trial.pass(1min);
+    trial.pass(30s);
+    trial.pass(30s);
   }
   const Page page = trial.query("Month, one device", {.subject = "plant-device-7"});
   CHECK(page.entries.size() == of_device);
@@ -118,12 +119,12 @@ TEST_CASE("the timeline of an idle node writes less than 50 MB a day") {
   Trial trial;
   trial.database.set_limits({.age = trial.limits.age});
   trial.limits.bytes = Limits().bytes;
-  while (trial.now < kStart + trial.limits.age) trial.pass(1min);
+  while (trial.now < kStart + trial.limits.age) trial.pass(30s);
   const std::uint64_t before = written_bytes();
   const unsigned minutes = trial.is_full ? 1'440 : 60;
-  for (unsigned minute = 0; minute < minutes; ++minute) trial.pass(1min);
-  // The kernel writes whole pages, which adds one to each commit.
-  const std::uint64_t daily = ((written_bytes() - before) / minutes + 4'096) * 1'440;
+  for (unsigned half = 0; half < 2 * minutes; ++half) trial.pass(30s);
+  // The kernel writes whole pages, which adds one to each of a minute's two commits.
+  const std::uint64_t daily = ((written_bytes() - before) / minutes + 8'192) * 1'440;
   if (trial.is_full) fmt::print("Idle: {} bytes written in a day\n", daily);
   CHECK(daily < 50'000'000);
 }
