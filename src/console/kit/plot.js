@@ -53,7 +53,7 @@ function optionsOf(latest, onPoint) {
   const axis = { stroke: colour('--muted'), font, ticks: { show: false } };
   const widest = (labels) => Math.max(2, ...(labels ?? []).map((text) => text.length));
   return {
-    width: 0, height, ms: 1, padding: [8, 16, 0, 0], legend: { show: false },
+    width: 0, height, ms: 1, padding: [8, 24, 0, 0], legend: { show: false },
     cursor: { y: false, drag: { x: Boolean(onPick), setScale: false, dist: NEAR_PX }, points: { size: 6 } },
     scales: {
       x: { range: (_, first, last) => latest.current.span ?? [Math.min(first, last - 10_000), last] },

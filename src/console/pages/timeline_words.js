@@ -13,7 +13,7 @@ const CLIENT_EVENTS = {
   denied: ['warn', 'Denied'], dropped: ['warn', 'Messages dropped'], missing: ['bad', 'Did not return'],
 };
 const AFTER_OUTAGE = {
-  clients_back: ['good', 'All devices are back'], clients_missing: ['bad', 'Devices did not return'],
+  clients_back: ['good', 'Devices are back from this outage'], clients_missing: ['bad', 'Devices did not return'],
   clients_awaited: ['warn', 'Devices were not back yet'], set_aside: ['bad', 'Messages were set aside'],
 };
 const ROLE_TROUBLE = /_lost$|^(frozen|fenced|stepped_down|declined|behind|alone)$/;
