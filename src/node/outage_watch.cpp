@@ -52,6 +52,7 @@ void OutageWatch::tick(Instant now) {
   if (phase_ == Phase::resumes) resume(now);
   if (phase_ == Phase::resumes) return;
   mark_ = {now, OutageCause::unknown, true};
+  roster_.note_served(now);
   roster_.hold_from(now + kHangMin);
   call_clients(now);
 }
@@ -70,6 +71,7 @@ void OutageWatch::note_hang(Instant since, Instant now) {
   ready_at_ = now;
   has_hung_ = knows_clients_ = true;
   roster_.call_roll(false);
+  roster_.note_served(since);
   roster_.hold_from(now);
 }
 
@@ -109,6 +111,7 @@ void OutageWatch::begin_lead(const Lead& lead, Instant now) {
   knows_clients_ = roster_.is_known();
   if (!knows_clients_) roster_.clear(true);
   roster_.call_roll(true);
+  roster_.note_served(now);
   roster_.hold_from(Instant::never());
   phase_ = mark_.at.ms == 0 ? Phase::serves : Phase::resumes;
   if (phase_ == Phase::serves) has_restarted_ = false;
@@ -152,12 +155,16 @@ void OutageWatch::end_outage(Instant at) {
   given_up_ = 0;
 
   const CauseWords& words = kCauseWords[static_cast<std::size_t>(cause)];
-  const std::string text =
-      fmt::format("No service for {}: {}{}. Clients connected before: {}.", lasted, words.text,
-                  was_blind                        ? ", and the standby was down too"
-                  : mark_.is_own && lead_.has_peer ? ", and the other node did not take over"
-                                                   : "",
-                  knows_clients_ ? format_count(before_) : "not known");
+  const bool names_node = lead_.has_peer && ((cause >= crash && cause <= hang) || cause == stop);
+  const char* const place = !names_node    ? ""
+                            : mark_.is_own ? "on this node, "
+                                           : "on the other node, ";
+  const std::string text = fmt::format(
+      "No service for {}: {}{}{}. Clients connected before: {}.", lasted, place, words.text,
+      was_blind                        ? ", and the standby was down too"
+      : mark_.is_own && lead_.has_peer ? "; the other node was down too, or could not take over"
+                                       : "",
+      knows_clients_ ? format_count(before_) : "not known");
   Json fields{{"downtime_ms", length.count()}, {"accuracy", accuracy}};
   if (knows_clients_) fields["clients_before"] = before_;
   add(began_at, words.code, text, std::move(fields));
@@ -182,8 +189,11 @@ void OutageWatch::call_clients(Instant now) {
   awaited_ = roster_.count().awaited;
   if (phase_ == Phase::awaits_clients && awaited_ == 0) {
     phase_ = Phase::serves;
+    const char* const origin = given_up_ == 0 ? " from an earlier outage" : "";
+    const std::string missing = problem();
     report_clients(given_up_ == 0 ? "clients_back" : "clients_missing",
-                   given_up_ == 0 ? "" : fmt::format(" Still missing: {}.", problem()), now);
+                   missing.empty() ? "" : fmt::format(" Still missing{}: {}.", origin, missing),
+                   now);
   }
 }
 
@@ -244,6 +254,10 @@ std::optional<OutageWatch::Outage> OutageWatch::last() const {
                     awaited_ > 0    ? " so far"
                     : given_up_ > 0 ? " in time"
                                     : "");
+  const std::size_t missing = roster_.count().missing;
+  if (outage && missing > given_up_)
+    outage->text +=
+        fmt::format("; {} still missing, counting earlier outages", plural(missing, "client"));
   return outage;
 }
 

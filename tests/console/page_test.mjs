@@ -265,7 +265,7 @@ test('the page goes on at the other node when the one that served it dies', asyn
   // The timeline has outlived both processes, and its address keeps the filter.
   await client('press 5');  // The first client ends the outage.
   await choose(page, 'Timeline');
-  await page.getByRole('listitem').filter({ hasText: /did not take over|standby was down too/ })
+  await page.getByRole('listitem').filter({ hasText: /was down too/ })
     .getByRole('link', { name: 'Outage report' }).first().click();
   await page.locator('.notice', { hasText: 'No service for' }).waitFor();
   await page.getByText('Devices before').waitFor();

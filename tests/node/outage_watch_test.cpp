@@ -135,6 +135,20 @@ TEST_CASE("a client is missing, also after a restart, until it returns or is for
   CHECK(nodes.primary.problem().empty());
 }
 
+TEST_CASE("the report of an outage mentions the clients that an earlier one left missing") {
+  WatchedPair nodes;
+  for (const char* id : {"gone", "loyal"}) nodes.connect(id);
+  nodes.run(1s);
+  for (int round = 0; round < 2; ++round) {
+    nodes.fail_over(1s);
+    nodes.connect("loyal");
+    nodes.run(OutageWatch::kReturnWait + 2s);
+  }
+  const std::string report = nodes.primary.take_entries().back().text;
+  CHECK(report.ends_with("Still missing from an earlier outage: 1 client (gone)."));
+  CHECK(nodes.primary.last()->text.ends_with("1 client still missing, counting earlier outages"));
+}
+
 TEST_CASE("a new generated id stands in for one old id of its own family") {
   WatchedPair nodes;
   for (const char* id : {"mqttjs_3fa9c01e", "mqttjs_77777777", "paho1712345678901", "conveyor12",
@@ -159,6 +173,7 @@ TEST_CASE("a pause of the primary is an outage, unless its standby has taken ove
     nodes.primary.roster().leave("impatient", false, nodes.now);
     nodes.run(OutageWatch::kTick);
     if (is_deposed) nodes.primary.end_lead(OutageCause::step_down, nodes.now);
+    CHECK((nodes.now - nodes.primary.roster().served_until(nodes.now)).count() >= 20'000);
     nodes.run(OutageWatch::kReturnWait);
     CHECK(nodes.primary.take_entries().at(0).code == "frozen");
     CHECK(nodes.primary.take_alert().empty() == is_deposed);

@@ -6,6 +6,7 @@
 #include "base/wire.hpp"
 #include "broker/telemetry/audit.hpp"
 #include "broker/telemetry/problem_notes.hpp"
+#include "broker/telemetry/roster.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -49,6 +50,12 @@ void record_visit(const Step& step, const Connection& connection, timeline::Kind
                         .subject = excerpt(connection.client_id),
                         .code = std::move(code),
                         .text = excerpt(text)};
+  // A connection that did not survive a hang is dated to the start of the hang, because its client
+  // may have connected to the other node since.
+  const Roster* const roster = step.context.telemetry.notes.roster;
+  if (kind == timeline::Kind::disconnected && roster != nullptr &&
+      roster->served_until(step.now) > connection.origin->opened_at)
+    entry.at = roster->served_until(step.now);
   Writer writer(entry.data);
   writer.varint_bytes(connection.origin->address);
   writer.varint_bytes(excerpt(connection.user_name));

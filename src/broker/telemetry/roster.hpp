@@ -55,6 +55,11 @@ class Roster {
   // Makes a client awaited if it loses its connection at or after `from`, when the broker will have
   // hung for so long that the client has probably given up.
   void hold_from(Instant from) { hold_from_ = from; }
+  void note_served(Instant at) { served_at_ = at; }
+  // Returns `now` or, just after a hang, the last time at which the clients were served.
+  [[nodiscard]] Instant served_until(Instant now) const {
+    return now >= hold_from_ ? served_at_ : now;
+  }
   // Visits the next page of clients. Removes the absent ones that have a stand-in or have expired.
   // With `gives_up`, makes the awaited ones missing, and returns their ids.
   std::vector<std::string> sweep(bool gives_up, Instant now);
@@ -110,6 +115,7 @@ class Roster {
   std::map<std::uint32_t, std::size_t> stand_ins_;  // The unused ones, by family.
   std::uint32_t roll_ = 1;
   Count count_;
+  Instant served_at_;
   Instant hold_from_ = Instant::never();
   std::string swept_to_;
   std::vector<std::string> examples_;
