@@ -16,7 +16,7 @@ namespace {
 
 constexpr const char* kFileName = "/timeline.db";
 constexpr std::uint64_t kFileFormat = 1;
-constexpr std::uint64_t kPageBytes = 2'048;  // Each commit writes at least four pages.
+constexpr std::uint64_t kPageBytes = 1'024;  // Each commit writes at least four pages.
 
 // The parts of Limits::bytes, in per cent. The rest is for one transaction, in the WAL and the
 // file.

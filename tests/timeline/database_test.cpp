@@ -272,7 +272,7 @@ TEST_CASE("a damaged timeline is set aside, invents nothing, and is refilled by 
       CHECK(node.query(query).entries == entries);
     }
   }
-  CHECK(detected == files.size() - 1);  // No query reads the page with the map for auto_vacuum.
+  CHECK(detected == files.size());
 }
 
 TEST_CASE("a timeline on a full disk says how many entries it has stored, and keeps them") {
