@@ -160,6 +160,8 @@ void SiteLogSender::on_hello(const Link& link, const Hello& hello) {
     disconnect(remote, reason);
   };
   link->set_handlers(std::move(handlers));
+  // The feed may now open a snapshot, which needs the log after it. The next tick() says how much.
+  callbacks_.keep_log(1, UINT64_MAX);
   remote.feed.connected(hello, committed_, clock_.now());
   const std::uint64_t newer = remote.feed.status().newer_term;
   if (newer == 0) {
