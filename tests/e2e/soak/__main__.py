@@ -40,6 +40,7 @@ class Soak:
         self.expects_trend = False  # Set if the last quarter was long enough to judge the primary.
         self.outcomes = []
         self.verdicts = []  # On the timeline; see truth.py.
+        self.timeline = {}  # The evidence for the verdicts.
         self.hook = plant.stack.enter_context(contextlib.closing(Webhook(OFFICE)))
         self.began = time.monotonic()
 
@@ -70,13 +71,12 @@ class Soak:
         self._lose_site()
 
     def _judge_timeline(self, since):
-        rows = self.plant.ctl(self.plant.primary(), "--json", "events", "--limit=100000",
-                              "--kind=outage,problem,alert").splitlines()
-        events = [row for row in map(json.loads, rows) if row["at"] >= since * 1000]
+        events = self.plant.events(since)
         delivered = {(alert.get("kind"), alert["subject"])
                      for post in self.hook.posts for alert in post["alerts"]}
         gaps = [gap for gap in self.load.stopwatch.gaps if gap[0] >= since]
         self.verdicts = truth.judge_outages(events, gaps) + truth.judge_warnings(events, delivered)
+        self.timeline = {"events": events, "gaps": gaps}
 
     def _node_with(self, role):
         primary = self.plant.primary()
@@ -204,6 +204,7 @@ def main():
         (output / "report.txt").write_text(f"{text}\n")
         if soak:
             (output / "resources.tsv").write_text("\n".join(soak.resources.table) + "\n")
+            (output / "timeline.json").write_text(json.dumps(soak.timeline, indent=1))
         print(f"The report and the journals are in {output}")
     return 1 if failures else 0
 

@@ -16,6 +16,7 @@ RETRY_S = 1
 WINDOW = 10  # A device stops measuring while this many messages are unacknowledged.
 SESSION = {"session_expiry": 86400}
 FAILED = 0x80  # The lowest reason code of an error.
+QUOTA_EXCEEDED = 0x97
 
 
 def take_packet(buffer, version):
@@ -39,6 +40,7 @@ class Site:
     def __init__(self, host, trust, passwords):
         self.host = self.certified_name = host
         self.trust, self.passwords = trust, passwords
+        self.may_refuse = False  # Set while a fault fills the primary's disk.
 
 
 class Link(asyncio.Protocol):
@@ -161,6 +163,10 @@ class Publisher(Session):
 
     def on_message_packet(self, packet):
         packet_id = packet.packet_id
+        if packet.reason == QUOTA_EXCEEDED and self.site.may_refuse:
+            self.transmitted.discard(packet_id)
+            self.link.transport.abort()  # The next connection publishes the message anew.
+            return
         if packet.type != wire.PUBCOMP:
             if packet.reason >= FAILED:
                 self.complain(f"had a message refused: {packet}")

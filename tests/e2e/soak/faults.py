@@ -4,6 +4,7 @@ import collections
 import contextlib
 import os
 import pathlib
+import time
 
 from soak.clients import Probe
 from soak.plant import SINKS, TLS_PORT
@@ -17,6 +18,8 @@ NONE, NODE, ANY = range(3)
 OUTAGE_S = (4, 15)
 DAMAGE_BYTES = 64
 QUEUE_MAX = 20_000  # All devices fill it in 200 s. The offline shift gets a quarter of that.
+FILL_BYTES_PER_S = 48 << 20
+FULL_BYTES = 400 << 20  # The free space of a full disk, below the default of store.low_bytes.
 # Faults of the standby in the last quarter. A primary doubles its delay in readmitting a standby
 # each time that it drops out, so more of them would fill the quarter with waiting.
 DROPOUTS_MAX = 3
@@ -41,6 +44,11 @@ class Faults:
             served_at = ledger.served_at
             self.plant.until(lambda: ledger.served_at == served_at and "nothing is acknowledged",
                              "the pair to serve before the repair")
+
+    def _await_problem(self, code, since):
+        """Waits until the timeline has the problem, so that its warning will be checked."""
+        self.plant.until(lambda: ("problem", code) not in {
+            (row["kind"], row["code"]) for row in self.plant.events(since)}, f"the problem {code}")
 
     def _revoke_meanwhile(self):
         """The absent machine misses a revocation. The survivor must know the earlier ones."""
@@ -189,12 +197,23 @@ class Faults:
         with Probe(site) as probe:
             assert probe.log_in("auditor", site.passwords["auditor"], session=name)
             probe.subscribe("hall/#")
-        plant.until(lambda: "queue_full" not in {
-            row.get("kind") for row in node.ask("problems", subject=name)}, "the queue to fill")
+        self._await_problem("queue_full", time.time())
         plant.ctl(node, "sessions", "delete", name, "--force")
         plant.ctl(node, "config", "set", "limits.max_queued_messages", str(before))
 
     # --- disks
+
+    def fill_disk(self, node):
+        """Another program fills the disk within about a minute."""
+        disk, began = self.plant.disks[node.host], time.time()
+        self.load.pair.may_refuse = node is self.plant.primary()
+        for _ in range((disk.free_bytes() - FULL_BYTES) // FILL_BYTES_PER_S):
+            disk.occupy(FILL_BYTES_PER_S)
+            self.plant.pause(1)
+        self._await_problem("disk_full", began)
+        self._last()
+        disk.make_room()
+        self.load.pair.may_refuse = False
 
     def _damage(self, node, pattern):
         """Inverts bytes in the middle of the newest matching file that has enough of them. Waits
@@ -277,6 +296,8 @@ KINDS = (
     Kind("Kafka unreachable", Faults.block_kafka, PRIMARY, NONE, keeps_primary=True),
     Kind("PostgreSQL killed", Faults.kill_postgres, PRIMARY, NONE, keeps_primary=True),
     Kind("queue fills", Faults.fill_queue, PRIMARY, ANY),  # ANY: not while memory is sampled.
+    Kind("primary's disk fills", Faults.fill_disk, PRIMARY, NONE),
+    Kind("standby's disk fills", Faults.fill_disk, STANDBY, NONE),
     Kind("primary's WAL damaged", Faults.damage_wal, PRIMARY, NODE),
     Kind("standby's WAL damaged", Faults.damage_wal, STANDBY, NODE, keeps_primary=True),
     Kind("primary's table damaged", Faults.damage_table, PRIMARY, NODE),

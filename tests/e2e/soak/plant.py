@@ -1,6 +1,7 @@
 """The machines and servers of the plant, set up with the commands of an administrator."""
 
 import concurrent.futures
+import contextlib
 import json
 import shutil
 import ssl
@@ -10,6 +11,7 @@ from soak.rebuild import version_of, with_higher_version
 from support import postgres
 from support.certificates import Authority
 from support.etcd import Etcd
+from support.frozen_disk import Disk
 from support.kafka_remote import RemoteKafka
 from support.machine import Machine
 from support.netns import VIP, Network, address
@@ -26,6 +28,7 @@ TLS_PORT = 8883
 RECOVERY_S = 360
 POLL_S = 0.5
 ATTEMPTS = 5
+DISK_BYTES = 4 << 30  # The size of each node's disk.
 
 # The WAL and the buffers in memory reach their full size within minutes, and the scrub reads the
 # store within seconds.
@@ -81,6 +84,7 @@ class Plant:
     def __init__(self, stack, directory, ledger):
         self.stack, self.directory, self.ledger = stack, directory, ledger
         self.machines, self.nodes = [], []
+        self.disks = {}  # The disks of the two nodes, by host.
         self.network = self.follower = self.remote = self.etcd = self.postgres = self.kafka = None
         self.company = Authority(directory / "company")
         self.trust = ssl.create_default_context(cafile=self.company.pem)
@@ -92,8 +96,12 @@ class Plant:
     def build(self, packages, users, has_witness):
         self.network = Network()
         self.stack.callback(self.network.close)
+        for host in "ab":
+            self.disks[host] = self.stack.enter_context(
+                contextlib.closing(Disk(DISK_BYTES, lifetime_s=0)))
         for host in ("a", "b", "far", "client"):
-            self.machines.append(Machine(self.network, host))
+            disk = self.disks.get(host)
+            self.machines.append(Machine(self.network, host, parent=disk and disk.path))
             self.stack.callback(self.machines[-1].close)
         *self.nodes, self.follower, self.remote = self.machines
         self._install(packages)
@@ -205,6 +213,12 @@ class Plant:
 
         self.until(problem, "one primary")
         return leaders[0]
+
+    def events(self, since):
+        """Returns the timeline's role changes, outages, problems and alerts from a wall time on."""
+        rows = self.ctl(self.primary(), "--json", "events", "--limit=100000",
+                        "--kind=role,outage,problem,alert").splitlines()
+        return [row for row in map(json.loads, rows) if row["at"] >= since * 1000]
 
     def peer_of(self, node):
         return self.nodes[1 - self.nodes.index(node)]

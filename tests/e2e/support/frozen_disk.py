@@ -16,19 +16,20 @@ from support.wait import wait_until
 IMAGE_BYTES = 256 << 20  # Sparse.
 LIFETIME_S = 900
 # Waits for the end of its input, so it also cleans up after a test that was killed.
-CLEANER = (f'timeout {LIFETIME_S} cat; fsfreeze --unfreeze "$0/mount"; '
+CLEANER = ('timeout "$1" cat; fsfreeze --unfreeze "$0/mount"; '
            'umount --lazy "$0/mount" && rm -r "$0"')
 
 
 class Disk:
-    def __init__(self, size=IMAGE_BYTES, original=None):
+    def __init__(self, size=IMAGE_BYTES, original=None, lifetime_s=LIFETIME_S):
         """Mounts an empty disk of `size` bytes, or a copy of `original` that lacks everything that
-        is only in the page cache."""
+        is only in the page cache. A `lifetime_s` of 0 keeps the disk until this process ends."""
         directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-disk-"))
         self.path, self._image = directory / "mount", directory / "image"
         self.path.mkdir()
-        self._cleaner = subprocess.Popen(["sh", "-c", CLEANER, directory], stdin=subprocess.PIPE,
-                                         stderr=subprocess.DEVNULL, start_new_session=True)
+        self._cleaner = subprocess.Popen(
+            ["sh", "-c", CLEANER, directory, str(lifetime_s)], stdin=subprocess.PIPE,
+            stderr=subprocess.DEVNULL, start_new_session=True)
         if original:
             wait_until(lambda: original.copy_image(self._image), "a consistent copy of the disk")
         else:
@@ -45,10 +46,18 @@ class Disk:
         subprocess.run(["cp", "--sparse=always", self._image, target], check=True)
         return counters.read_text() == before
 
+    def free_bytes(self):
+        return shutil.disk_usage(self.path).free
+
     def fill(self, free):
         """Leaves `free` bytes, until make_room()."""
         with open(self.path / "filler", "wb") as filler:
-            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(self.path).free - free)
+            os.posix_fallocate(filler.fileno(), 0, self.free_bytes() - free)
+
+    def occupy(self, size):
+        """Takes `size` further bytes, until make_room()."""
+        with open(self.path / "filler", "ab") as filler:
+            os.posix_fallocate(filler.fileno(), filler.tell(), size)
 
     def make_room(self):
         (self.path / "filler").unlink()

@@ -84,13 +84,14 @@ def _archives(suite):
 
 
 class Machine:
-    def __init__(self, network, host, suite="bookworm", original=None):
-        """Boots a new machine at `host`, which is a, b or far, or a clone of `original`."""
+    def __init__(self, network, host, suite="bookworm", original=None, parent=None):
+        """Boots a new machine at `host`, which is a, b or far, or a clone of `original`. The
+        machine's files are stored below the directory `parent`, if one is given."""
         require(BOOTING)
         self.network = network
         self.host = host
         self.debian = debian(suite)
-        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-machine-"))
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-machine-", dir=parent))
         self.cgroups = [tree / self.directory.name for tree in CGROUPS]
         self.process = self._init_pid = None
         try:
