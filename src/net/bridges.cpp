@@ -144,13 +144,13 @@ Bridges::~Bridges() {
 void Bridges::apply(const State& state, const std::string& cluster) {
   report_orphans(state);
   std::vector<BridgeSettings> settings = bridges_in_force(state, cluster);
-  if (!worker_.is_started()) {
-    if (settings.empty()) return;
-    worker_.post([this] { watch(); });
-    running_ = true;
-    worker_.start("bridges");
-  }
+  if (!worker_.is_started() && settings.empty()) return;
   worker_.post([this, wanted = std::move(settings)]() mutable { update_links(std::move(wanted)); });
+  if (worker_.is_started()) return;
+  // The links must exist first, because watch() resolves the problems of a bridge without a link.
+  worker_.post([this] { watch(); });
+  running_ = true;
+  worker_.start("bridges");
 }
 
 void Bridges::update_links(std::vector<BridgeSettings> settings) {
