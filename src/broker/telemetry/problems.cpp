@@ -40,6 +40,13 @@ bool is_failed_handshake(ProblemKind kind) {
          (kind >= ProblemKind::server_certificate && kind <= ProblemKind::tls_failed);
 }
 
+// Returns how long a new primary must look for an inherited problem before silence resolves it.
+Seconds time_to_observe(ProblemKind kind) {
+  constexpr Seconds kSlowestCheck = 90s;  // A client may take a minute to acknowledge a message.
+  if (kind == ProblemKind::unacknowledged) return kSlowestCheck;
+  return std::min(rule_of(kind).resolved_after, kSlowestCheck);
+}
+
 // Replaces the placeholders in a rule's text with the fields of the problem.
 std::string fill(std::string_view words, const Problem& problem) {
   // A name that was cut could be that of another client.
@@ -271,7 +278,9 @@ std::vector<Problems::Update> Problems::poll(Instant now) {
       const bool is_covered = is_failed_handshake(problem.kind) &&
                               is_open(ProblemKind::handshakes_fail, port_subject(problem.detail));
       const bool is_logged = !rule.is_effect && !rule.logs_itself && !is_covered;
-      if (row.resolve_pending || now - problem.last >= rule.resolved_after) {
+      row.window = std::min(row.window, now);
+      const bool has_looked = !problem.is_copy || now - row.window >= time_to_observe(problem.kind);
+      if (row.resolve_pending || (has_looked && now - problem.last >= rule.resolved_after)) {
         problem.resolved = true;
         row.window = now;
         touch(row);
@@ -357,6 +366,10 @@ void Problems::apply_shared(ByteView bytes) {
     if (!rows.contains(problem.subject)) make_room(rows, true, problem.last);
     Row& row = rows[problem.subject];
     row.reported = row.window = problem.last;
+    if (problem.is_open()) {  // This node's own observation begins with its first poll().
+      row.window = Instant::never();
+      row.window_count = 0;
+    }
     row.problem = std::move(problem);
     row.resolve_pending = false;
     touch(row);

@@ -174,4 +174,20 @@ TEST_CASE("why a bridge is down is kept with the advice at its end") {
   CHECK(standby.list().at(0).detail == why);
 }
 
+TEST_CASE("the time without a primary resolves no inherited problem") {
+  for (std::size_t i = 0; i < kProblemKinds; ++i) {
+    const ProblemRule& rule = rule_of(static_cast<ProblemKind>(i));
+    INFO(rule.name);
+    Problems successor;
+    successor.apply_shared(encode_problem({rule.kind, "x", {}, {}, {}, kStart, kStart}));
+    const auto is_open_after = [&](Seconds time) {
+      successor.poll(kStart + rule.resolved_after + time);
+      return successor.is_open(rule.kind, "x");
+    };
+    CHECK(is_open_after(0s));
+    CHECK(is_open_after(rule.kind == ProblemKind::unacknowledged ? 70s : 9s));
+    CHECK_FALSE(is_open_after(90s));
+  }
+}
+
 }  // namespace tandemq
