@@ -94,12 +94,19 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
     }
   }
   if (pair.follower_listen.empty() || connected) return;
-  if (pair.followers.empty())
+  if (pair.followers.empty()) {
+    // A new primary has not seen the end of its predecessor's problems with a follower.
+    for (const Problem& lag : problems.open(ProblemKind::follower_lagging))
+      if (lag.is_copy) problems.record({lag.kind, lag.subject, {}, lag.detail, {}, 0}, now);
+    std::string subject = pair.follower_listen;
+    for (const Problem& absence : problems.open(ProblemKind::follower_disconnected))
+      if (absence.is_copy) subject = absence.subject;
     return problems.record({ProblemKind::follower_disconnected,
-                            pair.follower_listen,
+                            subject,
                             {},
                             "none has connected since this node became the primary"},
                            now);
+  }
   const FollowerStatus& last = pair.followers.front();
   problems.record({ProblemKind::follower_disconnected,
                    last.node,

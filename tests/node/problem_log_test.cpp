@@ -286,4 +286,25 @@ TEST_CASE("a long advice for a waiting node keeps its command and its risk") {
   CHECK(remedy_of(problems.list().at(0)) == advice);
 }
 
+TEST_CASE("a new primary keeps the problems of a follower that it has not seen") {
+  for (const auto kind : {ProblemKind::follower_disconnected, ProblemKind::follower_lagging}) {
+    Instant now{1'000'000};
+    Problems problems;
+    problems.apply_shared(encode_problem({kind, "far", {}, {}, {}, now, now}));
+    PairStatus pair;
+    pair.follower_listen = "192.0.2.1:7401";
+    const auto is_open_later = [&] {
+      for (const Instant end = now + 2min; now < end; now += 500ms) {
+        note_nodes(problems, "b", pair, now);
+        problems.poll(now);
+      }
+      return problems.is_open(kind, "far");
+    };
+    CHECK(is_open_later());
+    CHECK(problems.open(kind).size() == 1);
+    pair.followers.emplace_back().connected = true;
+    CHECK_FALSE(is_open_later());
+  }
+}
+
 }  // namespace tandemq
