@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "broker/telemetry/problem_warnings.hpp"
 #include "failover/rules.hpp"
 
 #include <algorithm>
@@ -25,15 +26,14 @@ bool is_urgent_problem(ProblemKind kind) {
   return std::ranges::count(kUrgentProblems, kind) > 0;
 }
 
-// Returns the loss that a problem warns of, or ProblemKind::count if it is no such warning.
-ProblemKind loss_after(ProblemKind kind) {
-  if (kind == ProblemKind::queue_near_limit) return ProblemKind::queue_full;
-  return kind == ProblemKind::disk_filling ? ProblemKind::disk_full : ProblemKind::count;
+// Returns whether the problem warns of a loss that may be only minutes away.
+bool is_loss_imminent(ProblemKind kind) {
+  return kind == ProblemKind::queue_near_limit || kind == ProblemKind::disk_filling;
 }
 
 // Returns how long a problem must last before it is an alert.
 Milliseconds alert_delay(ProblemKind kind, const AlertConfig& config) {
-  if (loss_after(kind) != ProblemKind::count || kind == ProblemKind::queue_full) return 0ms;
+  if (is_loss_imminent(kind) || kind == ProblemKind::queue_full) return 0ms;
   // With the default delay, a second run of the doctor confirms the warning first.
   if (kind == ProblemKind::doctor) return 3 * config.delay;
   if (!is_urgent_problem(kind)) return config.delay;
@@ -100,8 +100,7 @@ std::optional<AlertMessage> AlertRules::poll(const AlertConfig& config, const Al
   if (next_.alerts.empty()) is_urgent_ = false;
   // A warning of a loss may be early too, but leaves a message of the burst for a failover.
   const bool warns_of_loss = std::ranges::any_of(next_.alerts, [](const Alert& one) {
-    return one.event == Alert::Event::problem &&
-           loss_after(problem_kind_of(one.kind)) != ProblemKind::count;
+    return one.event == Alert::Event::problem && is_loss_imminent(problem_kind_of(one.kind));
   });
   const int burst = is_urgent_ ? kUrgentBurst : warns_of_loss ? kUrgentBurst - 1 : 1;
   const Instant due_at = next_at_ - (burst - 1) * kInterval;
@@ -191,8 +190,7 @@ void AlertRules::watch_problems(const AlertConfig& config, const AlertFacts& fac
     const ProblemKind kind = entry->first.first;
     Announced& one = entry->second;
     const bool was_gone = !one.gone_at.is_never();
-    const bool has_come_true = loss_after(kind) != ProblemKind::count &&
-                               problems.is_open(loss_after(kind), entry->first.second);
+    const bool has_come_true = warning_came_true(problems, kind, entry->first.second);
     const bool is_gone = !present.contains(entry->first) && !has_come_true;
     one.gone_at = is_gone ? std::min(one.gone_at, facts.steady) : Instant::never();
     const bool is_ours = leads || is_about_machine(kind);

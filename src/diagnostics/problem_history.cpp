@@ -1,6 +1,7 @@
 #include "diagnostics/problem_history.hpp"
 
 #include "base/fmt.hpp"
+#include "broker/telemetry/problem_warnings.hpp"
 
 #include <algorithm>
 #include <set>
@@ -34,17 +35,6 @@ timeline::Entry problem_entry(timeline::Kind kind, Problem problem,
           .code = std::string(rule_of(problem.kind).name),
           .text = (problem.resolved ? "Resolved: " : "") + finding_of(problem),
           .data = encode_problem(problem)};
-}
-
-// Returns whether `warning` has given way to the problem that it warned of.
-bool warning_came_true(const Problem& warning, const Problems& problems) {
-  const auto became = [&](ProblemKind from, ProblemKind to) {
-    return warning.kind == from && problems.is_open(to, warning.subject);
-  };
-  return became(ProblemKind::queue_near_limit, ProblemKind::queue_full) ||
-         became(ProblemKind::disk_filling, ProblemKind::disk_full) ||
-         became(ProblemKind::certificate_expiring, ProblemKind::certificate_expired) ||
-         became(ProblemKind::tls_file_expiring, ProblemKind::tls_file_expired);
 }
 
 // Pairs the starts of problems with their ends.
@@ -166,7 +156,7 @@ std::vector<timeline::Entry> ProblemHistory::poll(const Problems& problems,
         entries.push_back(problem_entry(timeline::Kind::resolved, known.problem, observer));
         if (open.size() == Problems::kRowsMax)
           entries.back().text = "Displaced by newer ones of its kind: " + finding_of(known.problem);
-        if (warning_came_true(known.problem, problems)) {
+        if (warning_came_true(problems, kind, one->first)) {
           entries.back().kind = timeline::Kind::problem;  // Its data still end the episode.
           entries.back().text = "This warning has come true: " + finding_of(known.problem);
         }

@@ -275,4 +275,17 @@ TEST_CASE("repeated failovers are grouped too, and none is lost") {
   CHECK(node.last.alerts.size() == 10 - lines.size());
 }
 
+TEST_CASE("a warning of an expiry is not resolved by the expiry") {
+  for (const auto& kinds :
+       {std::pair(ProblemKind::certificate_expiring, ProblemKind::certificate_expired),
+        std::pair(ProblemKind::tls_file_expiring, ProblemKind::tls_file_expired)}) {
+    Watched node(Standing::leads);
+    node.faults = {{kinds.first, "x"}};
+    CHECK(node.run(6min).size() == 1);
+    node.repair(kinds.first, "x");
+    node.faults = {{kinds.second, "x"}};
+    CHECK(node.run(4min) == Lines{fmt::format("problem {} x", rule_of(kinds.second).name)});
+  }
+}
+
 }  // namespace tandemq
