@@ -128,8 +128,13 @@ void AlertRules::watch_pair(const AlertFacts& facts) {
          "Check the other node. Until it is back in sync, another failure stops the service."},
         facts, true);
     awaits_whole_ = true;
+    whole_since_ = Instant::never();
   }
-  if (facts.is_whole && std::exchange(awaits_whole_, false))
+  // A node that has handed over because of a fault reports that fault only after a grace period.
+  constexpr Milliseconds kFaultReportedWithin = 4s;
+  whole_since_ = facts.is_whole ? std::min(whole_since_, facts.steady) : Instant::never();
+  const Instant settled_at = whole_since_ + (facts.follows_fault ? kFaultReportedWithin : 0ms);
+  if (facts.steady >= settled_at && std::exchange(awaits_whole_, false))
     add({Alert::Event::whole, {}, facts.node, "Both nodes are running and in sync."}, facts, true);
 
   if (facts.standing == Standing::aside) return;

@@ -44,7 +44,8 @@ struct AlertFacts {
   Instant steady{};        // The time on a clock that never steps.
   Instant log_time{};      // The time on the clock of the problems.
   Instant wall{};
-  std::string outage{};  // The report of a total outage, in the first poll after its end.
+  std::string outage{};        // The report of a total outage, in the first poll after its end.
+  bool follows_fault = false;  // Whether the last primary has handed over because of a fault.
 };
 
 // Returns why this node has become the primary, as a clause, if that was a failover. Returns ""
@@ -83,6 +84,7 @@ class AlertRules {
   std::map<Key, Announced> announced_;  // By this node, or by its primary.
   bool led_ = false;                    // Whether this node led at the last poll.
   bool awaits_whole_ = false;           // A failover has been announced, but not its end.
+  Instant whole_since_ = Instant::never();
   Instant lost_at_ = Instant::never();
   bool has_announced_loss_ = false;
   AlertMessage next_;

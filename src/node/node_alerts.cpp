@@ -63,11 +63,8 @@ void Node::check_alerts(Problems& problems, Instant now) {
       facts.standing = AlertFacts::Standing::lost;
     }
     facts.serves = facts.serves && pair.failover.verdict.unreachable.empty();
-    // A node that has handed over because of a fault reports that fault only after a grace period.
-    constexpr Milliseconds kFaultReportedWithin = 4s;
-    const bool is_settled = pair_->offer_reason().empty() || history_.events().empty() ||
-                            now - history_.events().back().at >= kFaultReportedWithin;
-    facts.is_whole = is_settled && pair.peer.in_sync && pair.failover.verdict.is_standby_fit() &&
+    facts.follows_fault = !pair_->offer_reason().empty();
+    facts.is_whole = pair.peer.in_sync && pair.failover.verdict.is_standby_fit() &&
                      problems.open(ProblemKind::set_aside).empty();
     facts.advice = pair.failover.waiting_for;
     if (node.leads && !std::exchange(has_reported_lead_, true))

@@ -288,4 +288,17 @@ TEST_CASE("a warning of an expiry is not resolved by the expiry") {
   }
 }
 
+TEST_CASE("after a handover for a fault, the pair is whole only if it stays so") {
+  Watched node(Standing::follows);
+  node.facts.is_whole = true;
+  CHECK(node.run(10s).empty());
+  node.take_over("the primary has handed over");
+  node.facts.follows_fault = node.facts.is_whole = true;
+  CHECK(node.run(4s) == Lines{"failover b"});
+  node.facts.is_whole = false;
+  CHECK(node.run(1min).empty());
+  node.facts.is_whole = true;
+  CHECK(node.run(5s) == Lines{"whole b"});
+}
+
 }  // namespace tandemq
