@@ -187,6 +187,7 @@ int serve(const Arguments& arguments) {
   std::optional<Signals> signals;
   std::optional<CrashRecord> crash;
   std::optional<OutageService> outages;
+  ProblemHistory problem_history;
   Node::ExitTime exit_at;
   bool repair = arguments.action == Arguments::Action::repair;  // Applies only to the first Node.
   const auto fail = [&](const Error& error) {
@@ -211,7 +212,7 @@ int serve(const Arguments& arguments) {
     if (const auto noted = record_membership(config); !noted) return fail(noted.error());
     if (!outages) outages.emplace(config, crash->exit_cause(), timeline, *log);
     auto node = std::make_unique<Node>(configuration, admin_socket, relay.get(), *data, counts,
-                                       alerts, *crash, *outages, timeline, log);
+                                       alerts, *crash, *outages, timeline, problem_history, log);
     if (const auto started = node->start(exit_at); !started) return fail(started.error());
     if (signals->stop_requested(exit_at)) node->stop();  // It has arrived while the data were read.
     again = node->run();

@@ -16,6 +16,12 @@ bool stays_on_node(ProblemKind kind) {
   return is_about_machine(kind) || kind == ProblemKind::no_primary;
 }
 
+// Returns how long a new Node needs to find a problem of its machine.
+Milliseconds time_to_find_again(ProblemKind kind) {
+  if (kind == ProblemKind::slow_disk || kind == ProblemKind::disk_filling) return 11min;  // Trends.
+  return 15s;
+}
+
 bool records_start(const Problem& problem, const ProblemHistory::Observer& observer) {
   if (stays_on_node(problem.kind)) return problem.subject == observer.node;
   const bool is_local = problem.kind == ProblemKind::http_flood ||
@@ -71,9 +77,7 @@ class EpisodeReader {
       one.known_at = at;
       const bool is_local = stays_on_node(key.first);
       if (forgets) {
-        // The CrashRecord outlives a change of role.
-        const bool ends_with_role = is_local && key.first != ProblemKind::unclean_start;
-        if (entry.node == one.holder && (ends_with_role || code == "started")) one.lost_at = at;
+        if (entry.node == one.holder && code == "started") one.lost_at = at;
       } else if (!is_local) {
         one.holder = entry.node;
         if (!inherits) one.lost_at = at;
@@ -146,17 +150,21 @@ std::vector<timeline::Entry> ProblemHistory::poll(const Problems& problems,
     OfKind& state = kinds_[i];
     std::vector<Problem> open = problems.open(kind);
     for (auto one = state.open.begin(); one != state.open.end();) {
-      if (problems.is_open(kind, one->first)) {
+      Known& known = one->second;
+      if (known.awaited_until.is_never())
+        known.awaited_until = observer.now + time_to_find_again(kind);
+      const bool came_true = warning_came_true(problems, kind, one->first);
+      if (problems.is_open(kind, one->first) ||
+          (observer.now < known.awaited_until && !came_true)) {
         ++one;
         continue;
       }
-      const Known& known = one->second;
       const bool is_inherited = observer.leads && known.problem.is_copy && !stays_on_node(kind);
       if (known.start == Start::recorded || is_inherited) {
         entries.push_back(problem_entry(timeline::Kind::resolved, known.problem, observer));
         if (open.size() == Problems::kRowsMax)
           entries.back().text = "Displaced by newer ones of its kind: " + finding_of(known.problem);
-        if (warning_came_true(problems, kind, one->first)) {
+        if (came_true) {
           entries.back().kind = timeline::Kind::problem;  // Its data still end the episode.
           entries.back().text = "This warning has come true: " + finding_of(known.problem);
         }
@@ -166,6 +174,7 @@ std::vector<timeline::Entry> ProblemHistory::poll(const Problems& problems,
     for (Problem& problem : open) {
       Known& known = state.open[problem.subject];
       known.problem = std::move(problem);
+      known.awaited_until = {};
       if (known.start != Start::not_ours || !records_start(known.problem, observer)) continue;
       known.start = state.admit(observer.now);
       if (known.start == Start::recorded)
@@ -181,6 +190,14 @@ std::vector<timeline::Entry> ProblemHistory::poll(const Problems& problems,
          .count = std::exchange(state.summed, 0U)});
   }
   return entries;
+}
+
+void ProblemHistory::on_problems_lost() {
+  for (OfKind& state : kinds_) {
+    std::erase_if(state.open,
+                  [](const auto& row) { return !stays_on_node(row.second.problem.kind); });
+    for (auto& [subject, known] : state.open) known.awaited_until = Instant::never();
+  }
 }
 
 std::vector<ProblemEpisode> problem_episodes(const std::vector<timeline::Entry>& entries,

@@ -2,7 +2,7 @@
 // problem_episodes() reads them back. The history compares the open problems with those of its last
 // poll, so it also notices a row that was evicted. Each node records the problems of its own
 // machine. The primary records the others, and its successor records their end. Pure; owned by
-// Node.
+// serve(), because the problems of a machine outlast a change of role.
 #pragma once
 
 #include "base/time.hpp"
@@ -34,12 +34,17 @@ class ProblemHistory {
   // Returns the entries, in wall time, for the changes since the last call. Call it about twice a
   // second, in either role.
   std::vector<timeline::Entry> poll(const Problems& problems, const Observer& observer);
+  // Prepares for the empty Problems of a new Node. The problems of this machine stay open until
+  // that Node has had time to observe them. The others are left to the primary.
+  void on_problems_lost();
 
  private:
   enum class Start : std::uint8_t { not_ours, recorded, summed };
   struct Known {
     Problem problem;
     Start start = Start::not_ours;
+    // The time from which its absence means its end. Never: the new Node has not polled yet.
+    Instant awaited_until{};
   };
   struct OfKind {
     std::map<std::string, Known> open;  // By subject.

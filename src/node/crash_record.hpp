@@ -18,7 +18,6 @@
 
 #include <optional>
 #include <string>
-#include <utility>
 
 namespace tandemq {
 
@@ -50,8 +49,6 @@ class CrashRecord {
   // Records or ends the problems unclean_start and possible_loss. `peer` is empty while none is
   // connected. Returns whether save() is due.
   bool poll(Problems& problems, bool leads, const std::optional<Peer>& peer, Instant now);
-  // Returns true at the first call only, so that the timeline has each crash once.
-  bool claim_entry() { return !std::exchange(has_entry_, true); }
 
  private:
   const Config& config_;
@@ -59,7 +56,6 @@ class CrashRecord {
   std::string boot_;
   std::string cause_;
   OutageCause exit_cause_ = OutageCause::crash;  // Applies only if that process left no cause.
-  bool has_entry_ = false;
   std::string log_cut_at_;
   Instant first_poll_at_ = Instant::never();
   Instant alone_since_ = Instant::never();  // Never: this node does not lead, or has its peer.

@@ -54,7 +54,8 @@ LoginMemory make_login_memory(const std::string& secret_file) {
 
 Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data& data,
            failover::RoleCounts& counts, AlertService& alerts, CrashRecord& crash,
-           OutageService& outages, timeline::Service& timeline, std::shared_ptr<Logger> log)
+           OutageService& outages, timeline::Service& timeline, ProblemHistory& problem_history,
+           std::shared_ptr<Logger> log)
     : settings_(configuration.in_force.settings),
       config_(settings_.config),
       log_(std::move(log)),
@@ -92,6 +93,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay
       scrubber_(*data_.on_disk, config_, *log_, clock_.now()),
       problem_log_([this](const std::string& text) { log_->warn("{}", text); },
                    [this](const std::string& text) { log_->info("{}", text); }),
+      problem_history_(problem_history),
       standby_sinks_([this](const std::string& text) { log_->info("{}", text); }),
       supervisor_(io_),
       signals_(io_),
@@ -116,6 +118,7 @@ Node::~Node() {
   admin_.reset();
   server_.reset();
   timeline_.set_listener(nullptr);
+  problem_history_.on_problems_lost();
   drain_recorder();
 }
 

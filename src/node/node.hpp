@@ -63,7 +63,8 @@ class Node {
   // `relay` is null without failover.relay.
   Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data& data,
        failover::RoleCounts& counts, AlertService& alerts, CrashRecord& crash,
-       OutageService& outages, timeline::Service& timeline, std::shared_ptr<Logger> log);
+       OutageService& outages, timeline::Service& timeline, ProblemHistory& problem_history,
+       std::shared_ptr<Logger> log);
   ~Node();
 
   // Starts as the primary if there is no peer, and otherwise as a standby. The error is for the
@@ -194,7 +195,7 @@ class Node {
   MemoryGuard memory_guard_;
   Scrubber scrubber_;
   ProblemLog problem_log_;
-  ProblemHistory problem_history_;
+  ProblemHistory& problem_history_;
   MachineWatch machine_watch_{config_};
   ExpiryWatch expiries_{config_};
   StandbySinks standby_sinks_;

@@ -28,11 +28,8 @@ void Node::note_machines(Problems& problems, Instant now) {
 
 void Node::record_problems(const Problems& problems, Instant now) {
   for (timeline::Entry& entry :
-       problem_history_.poll(problems, {config_.node_id, runner_.leads(), now, clock_.ahead()})) {
-    const bool is_crash = entry.kind == timeline::Kind::problem &&
-                          entry.code == rule_of(ProblemKind::unclean_start).name;
-    if (!is_crash || crash_.claim_entry()) timeline_.add(std::move(entry));
-  }
+       problem_history_.poll(problems, {config_.node_id, runner_.leads(), now, clock_.ahead()}))
+    timeline_.add(std::move(entry));
 }
 
 void Node::note_expiries(Problems& problems, Instant now) {

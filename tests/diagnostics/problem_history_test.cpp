@@ -31,11 +31,15 @@ struct RecordingPair {
     now += 1s;
   }
   void begin(const std::string& node, ProblemKind kind, const std::string& subject) {
-    nodes[node].problems.record({kind, subject}, now);
+    nodes[node].problems.record({kind, subject, {}, {}, {}, rule_of(kind).times}, now);
     poll();
   }
   void role(const std::string& node, const std::string& code) {
     if (code == "started") nodes.erase(node);
+    if (code == "rejoins") {
+      nodes[node].problems = Problems();
+      nodes[node].history.on_problems_lost();
+    }
     if (code == "took_over" || code == "serves") primary = node;
     entries.push_back(
         {.at = now - kAhead, .kind = timeline::Kind::role, .node = node, .code = code});
@@ -99,11 +103,35 @@ TEST_CASE("a warning that comes true ends, but is not recorded as resolved") {
   CHECK(pair.episodes() == "x 0-1;x 1-;");
 }
 
-TEST_CASE("an unclean start is one episode across a change of role") {
+TEST_CASE("a problem of a machine is one episode across a change of role") {
+  for (std::size_t i = 0; i < kProblemKinds; ++i) {
+    const auto kind = static_cast<ProblemKind>(i);
+    if (!is_about_machine(kind)) continue;
+    INFO(rule_of(kind).name);
+    RecordingPair pair;
+    pair.begin("b", kind, "b");
+    pair.role("b", "rejoins");
+    pair.poll();
+    pair.begin("b", kind, "b");
+    CHECK(pair.entries.size() == 2);
+    CHECK(pair.episodes("b") == "b 0-;");
+    pair.role("b", "rejoins");
+    pair.poll();
+    pair.now += 1000s;
+    pair.poll();
+    CHECK(pair.episodes("b") == "b 0-1006;");
+  }
+}
+
+TEST_CASE("a former primary does not resolve the problems that it has passed on") {
   RecordingPair pair;
-  pair.begin("b", ProblemKind::unclean_start, "b");
-  pair.role("b", "rejoins");
-  CHECK(pair.episodes("b") == "b 0-;");
+  pair.role("b", "standby");
+  pair.begin("a", ProblemKind::bridge_down, "x");
+  pair.role("b", "took_over");
+  pair.role("a", "rejoins");
+  CHECK(pair.nodes["a"].history.poll(Problems(), {"a", false, pair.now}).empty());
+  pair.poll();
+  CHECK(pair.episodes() == "x 1-;");
 }
 
 TEST_CASE("a flood of one kind is summed, and each evicted problem has an end") {
