@@ -458,6 +458,7 @@ void Node::wait_for_disk() {
     admin_->set_accepting(true);
     runner_.retire();
     data_.notes = ClientNotes();
+    problem_history_.on_problems_lost();
     supervisor_.ready("waiting for its disk");
     leave_address(vip_config_of(config_));
   }
