@@ -378,12 +378,20 @@ Json to_json(const doctor::Diagnosis& diagnosis) {
 }
 
 // Replaces the warnings that the broker has from the last run. A broker that is down gets none.
-void submit_diagnoses(const AdminClient& client, const std::vector<doctor::Diagnosis>& all) {
+// Adds a warning to `all` if a running broker does not accept them.
+void submit_diagnoses(const AdminClient& client, std::vector<doctor::Diagnosis>& all) {
   std::map<std::string, std::string> warnings;
   for (const doctor::Diagnosis& one : all)
     if (one.is_submitted && one.level != doctor::Diagnosis::Level::ok)
       append_item(warnings[std::string(one.check)], one.text, "; ");
-  static_cast<void>(client.ask("doctor submit", Json{{"warnings", json_text(Json(warnings))}}));
+  const auto stored = client.ask("doctor submit", Json{{"warnings", json_text(Json(warnings))}});
+  const bool is_down = std::ranges::any_of(all, [](const doctor::Diagnosis& diagnosis) {
+    return diagnosis.check == "daemon" && diagnosis.level == doctor::Diagnosis::Level::error;
+  });
+  if (stored || is_down) return;
+  all.push_back({"daemon", doctor::Diagnosis::Level::warning,
+                 "tandemqd has not stored these results, so its problems and alerts lack them: " +
+                     stored.error().text});
 }
 
 }  // namespace
@@ -426,16 +434,16 @@ int run_doctor(const AdminClient& client, const Request& request) {
       request.json || stdout_screen().columns == 0 || request.arguments.value("all", false);
   bool good = true;
   std::vector<Json> shown;
-  const std::vector<doctor::Diagnosis> all = diagnose(client, request.arguments, request.now);
+  std::vector<doctor::Diagnosis> all = diagnose(client, request.arguments, request.now);
+  // Other users of a host see less than root, and a named file need not be the one in use.
+  if ((::geteuid() == 0 || in_container()) && !request.arguments.contains("config") &&
+      !request.arguments.contains("keepalived_conf"))
+    submit_diagnoses(client, all);
   for (const doctor::Diagnosis& diagnosis : all) {
     good = good && diagnosis.level != doctor::Diagnosis::Level::error;
     if (shows_all || diagnosis.level != doctor::Diagnosis::Level::ok)
       shown.push_back(to_json(diagnosis));
   }
-  // Other users of a host see less than root, and a named file need not be the one in use.
-  if ((::geteuid() == 0 || in_container()) && !request.arguments.contains("config") &&
-      !request.arguments.contains("keepalived_conf"))
-    submit_diagnoses(client, all);
   const std::size_t hidden = all.size() - shown.size();
   const std::string count =
       shown.empty() ? fmt::format("All {}", hidden) : fmt::format("{} more", hidden);
