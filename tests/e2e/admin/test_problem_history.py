@@ -5,8 +5,10 @@ import contextlib
 import pytest
 
 from support.alert_servers import Webhook
+from support.bridges import write_bridge
 from support.capabilities import STORING_DOCTOR, USER_MOUNTS, require
 from support.daemon import on_disk_of
+from support.ports import free_port
 from support.wait import wait_until
 
 pytestmark = pytest.mark.once
@@ -45,12 +47,14 @@ def test_one_queue_is_an_alert_before_the_loss_and_is_listed_after_a_restart(dae
         assert episodes(one, until="1h") == []
 
 
-def test_a_problem_is_recorded_once_although_the_primary_changes(pair):
-    nodes = pair(SMALL_QUEUES)
+def test_a_problem_is_recorded_once_although_the_primary_changes(pair, tmp_path):
+    unreachable = write_bridge(tmp_path / "bridges.conf", free_port(), "t out 1")
+    nodes = pair(SMALL_QUEUES, f"--bridge.file={unreachable}")
     nodes.await_sync()
     a, b = nodes.nodes
     nearly_fill_queue(a, "historian")
-    nodes.until(lambda: b.problem("queue_near_limit"), "the standby's copy")
+    nodes.until(lambda: b.problem("queue_near_limit") and b.problem("bridge_down"),
+                "the standby's copies")
     nodes.switch_over(a)
     assert b.ctl("sessions", "delete", "historian", "--force").returncode == 0
     nodes.until(lambda: all(episodes(node, since="1h") == [("historian", True, False)]
@@ -58,6 +62,8 @@ def test_a_problem_is_recorded_once_although_the_primary_changes(pair):
     nodes.until(lambda: [row["kind"] for row in a.ask_rows("events", kind="problem,resolved") or ()
                          if row.get("code") == "queue_near_limit"] == ["problem", "resolved"],
                 "one entry for the start and one for the end")
+    assert [row["kind"] for row in a.ask_rows("events", kind="problem,resolved")
+            if row.get("code") == "bridge_down"] == ["problem"]
 
 
 def test_both_nodes_list_the_problems_of_the_standbys_machine(pair):
