@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "base/format.hpp"
+#include "base/text.hpp"
 #include "config/files.hpp"
 #include "failover/vip/vip.hpp"
 #include "net/bridge_session.hpp"
@@ -344,7 +345,10 @@ void Node::note_storage(Problems& problems, Instant now) const {
   note(ProblemKind::archive_stalled, archiver_ ? archiver_->error() : "");
   note(ProblemKind::audit_failed, admin_->audit().problem());
   const bool has_disk_problem = disk_guard_.is_late() || disk_guard_.is_low();
-  note(ProblemKind::timeline_failed, has_disk_problem ? "" : timeline_.problem());
+  std::string unwritten = timeline_.problem();
+  if (const std::string roster = outages_.problem(); !roster.empty())
+    append_item(unwritten, roster, " ");
+  note(ProblemKind::timeline_failed, has_disk_problem ? "" : unwritten);
   note(ProblemKind::no_backup, problem_log_.backups().problem());
 }
 

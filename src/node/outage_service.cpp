@@ -120,10 +120,17 @@ DiskGuard::Job OutageService::take_roster_write() {
       block.size();
   return [this, replaces, bytes = std::move(block)] {
     const auto written = write_roster(directory_ + "/roster", bytes, replaces);
-    if (!has_failed_.exchange(!written) && !written)
+    if (written && replaces) has_failed_ = false;  // An append does not repair a gap.
+    if (!written && !has_failed_.exchange(true))
       log_.warn("{}: after a restart, the list of missing clients may be wrong",
                 written.error().text);
   };
+}
+
+std::string OutageService::problem() const {
+  if (!has_failed_) return {};
+  return "'" + directory_ +
+         "/roster' cannot be written, so missing clients may go unnoticed after a restart.";
 }
 
 void OutageService::close(Instant now) {

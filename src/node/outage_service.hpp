@@ -33,6 +33,8 @@ class OutageService {
   void flush();
   // Queues the changes of the roster for the disk, and returns the content of data.dir/probe.
   std::string save(DiskGuard& disk);
+  // Returns a sentence if data.dir/roster cannot be written, and otherwise "".
+  [[nodiscard]] std::string problem() const;
   // Records whether the network interface of the virtual IP has a carrier; never() if it has.
   void note_carrier(Instant gone_at, Instant now);
   // Records an orderly exit, and waits for the disk. No DiskGuard may exist any more.
@@ -52,7 +54,7 @@ class OutageService {
   bool has_carrier_ = true;
   std::size_t listed_bytes_ = 0;         // The size of data.dir/roster when it was complete.
   std::size_t appended_bytes_ = 0;       // The growth of that file since.
-  std::atomic<bool> has_failed_{false};  // Whether the last write of that file has failed.
+  std::atomic<bool> has_failed_{false};  // Whether a failed write has left that file stale.
 };
 
 }  // namespace tandemq

@@ -96,8 +96,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "line."},
     {Kind::timeline_failed, "timeline_failed", 1, 10s, 10s,
      "{detail} Its timeline may lack events.",
-     "Check the disk and the permissions of data.dir/timeline. Messages are not affected. The node "
-     "replaces a damaged file by itself."},
+     "Check the disk and the permissions of data.dir and data.dir/timeline. Messages are not "
+     "affected. The node replaces a damaged file by itself."},
     {Kind::no_backup, "no_backup", 1, 10s, 10s, "Its nightly backup {detail}.",
      "Read 'journalctl -u tandemq-backup' on that node, fix the cause, and run 'systemctl start "
      "tandemq-backup'."},

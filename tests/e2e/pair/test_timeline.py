@@ -71,9 +71,13 @@ def test_a_damaged_timeline_is_reported_and_copied_from_the_other_node(nodes):
     b.stop()
     b.data("timeline/timeline.db-wal").unlink(missing_ok=True)
     b.data("timeline/timeline.db").write_bytes(b"damaged " * 4096)
+    b.data("roster.new").mkdir()  # Even root cannot replace the roster now.
     b.launch()
     nodes.await_sync()
     nodes.until(lambda: "timeline.db.damaged" in (b.problem("timeline_failed") or ""), "the problem")
+    nodes.until(lambda: "roster' cannot be written" in b.problem("timeline_failed"), "the roster")
+    b.data("roster.new").rmdir()
+    nodes.until(lambda: "roster'" not in b.problem("timeline_failed"), "the repair of the roster")
     await_changes(nodes, before)
 
 
