@@ -163,6 +163,27 @@ TEST_CASE("a new generated id stands in for one old id of its own family") {
   CHECK(nodes.primary.problem() == "3 clients (conveyor12, esp-a1b2c3d4e5f6, mqttjs_77777777)");
 }
 
+TEST_CASE("an id with a MAC address has no stand-in") {
+  std::mt19937_64 random(1);
+  for (const char* prefix :
+       {"", "esp-", "ESP32", "device", "shellyplus1pm-", "temperaturesensor01_"}) {
+    for (const char* separator : {"", ":", "-", "_"}) {
+      std::string id = std::string(prefix) + "a4";
+      for (int digit = 0; digit < 10; ++digit) {
+        if (digit % 2 == 0) id += separator;
+        id += "0123456789abcdefABCDEF"[random() % 22];
+      }
+      CAPTURE(id);
+      CHECK(client_family(id, "192.0.2.1", "") == 0);
+      CHECK(client_family(id + "-out", "192.0.2.1", "") == 0);
+    }
+  }
+  CHECK(client_family("esp-246028123456", "192.0.2.1", "") == 0);
+  for (const char* id : {"5f0c1a2b-1234-4abc-8def-a1b2c3d4e5f6", "paho171234567890",
+                         "app-1712345678901", "nodered_0123456789abcdef"})
+    CHECK(client_family(id, "192.0.2.1", "") != 0);
+}
+
 TEST_CASE("a pause of the primary is an outage, unless its standby has taken over") {
   for (const bool is_deposed : {false, true}) {
     WatchedPair nodes;

@@ -17,6 +17,7 @@ constexpr std::size_t kRosterBacklogMax = 256U << 10U;  // Bytes; a copy that la
 constexpr std::size_t kRosterExamples = 3;
 constexpr std::size_t kGeneratedRunMin = 8;
 constexpr std::size_t kGeneratedLettersMin = 18;
+constexpr std::size_t kMacHexDigits = 12;
 
 std::string roster_change(RosterChange change, std::string_view id = {}, std::uint32_t family = 0,
                           Instant missing_since = {}) {
@@ -29,6 +30,28 @@ std::string roster_change(RosterChange change, std::string_view id = {}, std::ui
   return bytes;
 }
 
+bool is_hex_in_id(char c) {
+  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
+}
+
+// Returns whether the id has six separated pairs of hex digits, or a run of 12. Up to three more
+// may belong to a name, as in ESP32a1b2c3d4e5f6. UUIDs, timestamps and known generators are exempt.
+bool has_mac_address(std::string_view id) {
+  if (id.starts_with("auto-") || id.starts_with("paho")) return false;
+  std::string shape(id);
+  for (char& c : shape) c = is_hex_in_id(c) ? '0' : c == ':' || c == '_' ? '-' : c;
+  if (shape.find("00-00-00-00-00-00") != std::string::npos) return true;
+  if (shape.find("00000000-0000-0000-0000-000000000000") != std::string::npos) return false;
+  for (std::size_t begin = 0; begin < id.size();) {
+    const std::string_view run = id.substr(begin, shape.find_first_not_of('0', begin) - begin);
+    const bool is_decimal = run.find_first_not_of("0123456789") == std::string_view::npos;
+    if (run.size() >= kMacHexDigits && run.size() <= kMacHexDigits + (is_decimal ? 0U : 3U))
+      return true;
+    begin += run.size() + 1;
+  }
+  return false;
+}
+
 }  // namespace
 
 // Libraries generate ids such as auto-5F0C1A2B-..., mqttjs_3fa9c01e, paho1712345678901 and
@@ -39,11 +62,11 @@ std::uint32_t client_family(std::string_view client_id, std::string_view host,
   std::size_t word = 0;
   std::size_t hex_digits = 0;
   for (std::size_t i = 0; i < client_id.size(); ++i) {
-    const char c = client_id[i];
-    const bool is_hex = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
+    const bool is_hex = is_hex_in_id(client_id[i]);
     hex_digits = is_hex ? hex_digits + 1 : 0;
     if (!is_hex && !is_alphanumeric_or("", client_id.substr(i, 1))) word = i + 1;
     if (hex_digits < kGeneratedRunMin && i + 1 - word < kGeneratedLettersMin) continue;
+    if (has_mac_address(client_id)) return 0;
     const std::uint64_t hash = checksum(client_id.substr(0, word), checksum(host, checksum(user)));
     return static_cast<std::uint32_t>(hash) | 1U;
   }
