@@ -63,6 +63,9 @@ void evaluate_switchover(const DrillSnapshot& before, const DrillSwitchover& mov
         "No client was served when {} became primary: is its listener, or the virtual address, "
         "reachable from here? --probe=HOST:PORT,HOST:PORT names the addresses that clients use.",
         move.to));
+}
+
+void evaluate_returns(const DrillSwitchover& move, std::vector<std::string>& out) {
   const DrillClients& clients = move.clients;
   if (!clients.before) {
     out.push_back(fmt::format("{} has not reported whether the clients returned to it.", move.to));
@@ -79,7 +82,11 @@ void evaluate_switchover(const DrillSnapshot& before, const DrillSwitchover& mov
 DrillClients drill_clients_of(const std::vector<Json>& events, std::uint64_t term) {
   DrillClients clients;
   for (const Json& row : events) {
-    if (row.value("term", std::uint64_t{0}) != term || !row.contains("clients_before")) continue;
+    if (row.value("term", std::uint64_t{0}) != term) continue;
+    if (!row.contains("clients_before")) {
+      if (row.contains("downtime_ms")) clients.lacks_roster = true;
+      continue;
+    }
     clients = {row.value("clients_before", std::uint64_t{0}), std::nullopt,
                "The time limit ended the wait for them."};
     if (*clients.before > 0 && !row.contains("clients_back")) continue;
@@ -153,6 +160,18 @@ DrillVerdict evaluate_drill(const Drill& drill) {
   std::vector<std::string>& problems = verdict.problems;
   evaluate_switchover(drill.before, drill.switchover, problems);
   evaluate_switchover(drill.between, drill.switchback, problems);
+  // A peer of an earlier version sends neither a report nor a roster. The lack of only one is a
+  // fault.
+  const DrillClients& at_peer = drill.switchover.clients;
+  if (!at_peer.before && !at_peer.lacks_roster && drill.switchback.clients.lacks_roster) {
+    verdict.unchecked = fmt::format(
+        "Whether all clients returned: {} does not report its clients, so it probably runs an "
+        "earlier version.",
+        drill.switchover.to);
+  } else {
+    evaluate_returns(drill.switchover, problems);
+    evaluate_returns(drill.switchback, problems);
+  }
   verdict.rpo_records = lost_records(drill.before, drill.switchover) +
                         lost_records(drill.between, drill.switchback) + drill.truncated_records;
   if (drill.switchover.gap && drill.switchback.gap)
@@ -260,6 +279,8 @@ std::vector<Json> rows_of(const DrillVerdict& verdict) {
       drill_row(kStep, "RPO, records", verdict.rpo_records),
       drill_row(kStep, "RTO, ms", verdict.rto ? Json(verdict.rto->count()) : Json()),
       drill_row(kStep, "as before", verdict.problems.empty())};
+  if (!verdict.unchecked.empty())
+    rows.push_back(drill_row(kStep, "not checked", verdict.unchecked));
   for (const std::string& problem : verdict.problems)
     rows.push_back(drill_row(kStep, "problem", problem));
   return rows;

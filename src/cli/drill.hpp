@@ -38,6 +38,7 @@ struct DrillClients {
   std::optional<std::uint64_t> before{};  // Empty if there is no report.
   std::optional<std::uint64_t> back{};    // Empty while the primary still waits for clients.
   std::string text{};
+  bool lacks_roster = false;  // Whether the report says that the clients are not known.
 };
 DrillClients drill_clients_of(const std::vector<Json>& events, std::uint64_t term);
 
@@ -80,6 +81,7 @@ struct DrillVerdict {
   std::uint64_t rpo_records = 0;
   std::optional<Milliseconds> rto;    // The longer of the two gaps; nullopt if either is unknown.
   std::vector<std::string> problems;  // A message for each problem; empty if the drill passed.
+  std::string unchecked{};            // The check that was impossible and the reason, or "".
 };
 DrillVerdict evaluate_drill(const Drill& drill);
 

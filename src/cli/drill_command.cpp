@@ -188,7 +188,7 @@ void DrillRun::await_clients(DrillSwitchover& made) const {
   poll_until(std::min(timeout_, kClientReportTimeout), [&] {
     const auto events = client_.ask_rows("events", Json{{"kind", "outage"}});
     if (events) made.clients = drill_clients_of(*events, made.term);
-    return made.clients.back.has_value();
+    return made.clients.back.has_value() || made.clients.lacks_roster;
   });
 }
 

@@ -244,3 +244,20 @@ TEST_CASE("a drill passes only if the new primary reports that all clients are b
   CHECK(has(with({back(3, 30), began}), "Not all clients returned"));
   CHECK(has(with({back(2, 30), back(3, 30)}), "has not reported"));
 }
+
+TEST_CASE("a drill leaves the clients unchecked only if the peer sends no report and no roster") {
+  const std::vector<Json> unknown(1, Json{{"term", 4}, {"downtime_ms", 80}});
+  const std::vector<DrillClients> reports = {
+      drill_clients_of(unknown, 5), drill_clients_of(unknown, 4), whole().switchover.clients};
+  for (std::size_t there = 0; there < reports.size(); ++there) {
+    for (std::size_t back = 0; back < reports.size(); ++back) {
+      Drill drill = whole();
+      drill.switchover.clients = reports[there];
+      drill.switchback.clients = reports[back];
+      const DrillVerdict verdict = evaluate_drill(drill);
+      const bool is_earlier = there == 0 && back == 1;
+      CHECK(verdict.problems.empty() == (is_earlier || (there == 2 && back == 2)));
+      CHECK((text_of(rows_of(verdict).back(), "item") == "not checked") == is_earlier);
+    }
+  }
+}

@@ -34,8 +34,8 @@ constexpr Command kPairCommands[] = {
                     "connects every 10 ms, like a client. Run it on the primary. It reports log "
                     "positions, sessions and digests before and after, lost records (RPO) and "
                     "downtime (RTO). Exits with 0 only if everything is as before, and all clients "
-                    "returned within 30 s of each switchover; otherwise it "
-                    "reports which node is the primary and what to do.",
+                    "returned within 30 s of each switchover (if both nodes can report that); "
+                    "otherwise it reports which node is the primary and what to do.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .response = Response::rows,
