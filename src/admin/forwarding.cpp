@@ -113,6 +113,7 @@ Result<Json> execute_forwarded(const CommandHandlers& handlers, std::string_view
   if ((*command)->response == Command::Response::record) {
     Result<Json> record = handlers.records.at(call.command)(*arguments);
     if (!record) return failed(record.error());
+    note_response(call, *record);
     return Json{{"record", std::move(*record)}};
   }
   Result<RowSource> source = handlers.rows.at(call.command)(*arguments);

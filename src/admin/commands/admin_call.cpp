@@ -7,6 +7,15 @@ constexpr std::string_view kConsoleAuthorEnd = ", console";
 
 }  // namespace
 
+void note_response(AdminCall& call, const Json& response) {
+  const bool is_plain = call.command == "retained delete" || call.command == "bridge remove";
+  const char* const key = is_plain                        ? "deleted"
+                          : call.command == "queue purge" ? "purged"
+                                                          : "deleted_messages";
+  if (const auto count = response.find(key); count != response.end() && count->is_number())
+    call.deleted_messages = count->get<std::uint64_t>();
+}
+
 Result<void> check_role(const Command& command, const AdminCall& call) {
   if (!call.role) return {};
   const std::optional<ConsoleRole> needed = lowest_role(command);

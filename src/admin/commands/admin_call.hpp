@@ -32,8 +32,11 @@ struct AdminCall {
   std::optional<ConsoleRole> role{};  // Unset for the admin socket, which may run every command.
   bool is_signal = false;             // True for a reload by SIGHUP, whose sender is unknown.
   bool is_forwarded = false;          // True if this node has passed the call on to its primary.
+  std::optional<std::uint64_t> deleted_messages{};  // Set by note_response().
 };
 
+// Copies the number of deleted messages from the response, if the command deletes messages.
+void note_response(AdminCall& call, const Json& response);
 // Checks that the caller's role may run the command. The error is for the caller.
 Result<void> check_role(const Command& command, const AdminCall& call);
 // Restricts the arguments of a caller with a role: replaces "author" with the caller's name, and

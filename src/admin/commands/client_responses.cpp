@@ -121,6 +121,7 @@ clients kick:
   kicked: text The client id.
 sessions delete:
   deleted?: text The client id.
+  deleted_messages?: integer The number of messages that were queued or in flight.
   would_delete?: integer The number of messages that a dry run has found.
 
 subscriptions list:

@@ -79,7 +79,7 @@ Result<Json> end_session_of(const AdminContext& admin, const Json& arguments) {
       change(admin, [client_id](Step& step) { return delete_session(step, client_id); });
   if (!deleted) return tl::unexpected(deleted.error());
   if (!*deleted) return no_session(client_id);
-  return Json{{"deleted", client_id}};
+  return Json{{"deleted", client_id}, {"deleted_messages", count}};
 }
 
 Result<Json> get_retained(const AdminContext& admin, const Json& arguments) {

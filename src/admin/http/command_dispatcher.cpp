@@ -229,6 +229,7 @@ std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& ca
                                   ? handlers_.forwarding.record(name, *arguments, call)
                                   : handlers_.records.find(name)->second(*arguments);
   if (!record) return error_for_audit(*command, *arguments, fail_command(response, record.error()));
+  note_response(call, *record);
   respond_json(response, 200, *record);
   return {};
 }

@@ -45,17 +45,19 @@ std::string recorded_command_line(const Command& command, const Json& arguments)
 std::optional<timeline::Entry> change_entry(const AdminCall& call, Instant at) {
   const Command* const command = find_command(call.command);
   if (command == nullptr || !call.error.empty() || call.is_forwarded ||
-      !is_recorded_change(*command, call.arguments))
+      (call.deleted_messages.value_or(0) == 0 && !is_recorded_change(*command, call.arguments)))
     return std::nullopt;
   std::string person = call.console.empty() ? call.user : console_author(call.user);
   if (person.empty() && call.peer) person = fmt::format("user {}", call.peer->uid);
+  const std::string loss =
+      call.deleted_messages ? ", which deleted " + plural(*call.deleted_messages, "message") : "";
   return timeline::Entry{
       .at = at,
       .kind = timeline::Kind::change,
       .subject = change_for_audit(person),
       .topic = text_of(call.arguments, call.arguments.contains("filter") ? "filter" : "topic"),
       .code = call.command,
-      .text = fmt::format("Ran '{}'.", recorded_command_line(*command, call.arguments))};
+      .text = fmt::format("Ran '{}'{}.", recorded_command_line(*command, call.arguments), loss)};
 }
 
 std::optional<timeline::Entry> change_entry(std::string_view author, std::uint64_t version,

@@ -47,6 +47,10 @@ def test_changes_are_recorded_once_and_outlive_both_machines(nodes):
     assert "4321" not in texts and "confidential" not in texts
     await_changes(nodes, before)
 
+    for node, loss in ((b, "1 message"), (a, "0 messages")):
+        ctl_of(node).text("retained", "delete", "valve")
+        nodes.until(lambda: f"which deleted {loss}." in str(changes(a)), "the number of messages")
+
     for lost in (b, a):
         if lost is nodes.primary:
             nodes.switch_over(lost)
