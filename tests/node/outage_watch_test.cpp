@@ -41,7 +41,7 @@ struct WatchedPair {
     primary = std::move(next);
     standby = OutageWatch({}, OutageCause::crash);
     primary.roster().restart(Roster::Copy::peer);
-    primary.begin_lead({}, now);
+    primary.begin_lead({.has_peer = has_peer}, now);
   }
   void fail_over(Milliseconds gap) {
     standby.hear_primary(now, OutageCause::crash);
@@ -59,6 +59,7 @@ struct WatchedPair {
   OutageWatch primary{{}, OutageCause::crash};
   OutageWatch standby{{}, OutageCause::crash};
   std::string file;
+  bool has_peer = false;
 };
 
 // Causes one of six kinds of outage, and returns the code that its report must have.
@@ -113,6 +114,27 @@ TEST_CASE("each of a random series of outages has its cause, length and missing 
         connected.erase(entries[i].subject);
       }
       CHECK(report.value("clients_back", std::size_t{0}) == connected.size());
+    }
+  }
+}
+
+TEST_CASE("the report of an outage names the failed node only in a pair") {
+  for (const bool has_peer : {false, true}) {
+    for (std::uint64_t kind = 0; kind < 6; ++kind) {
+      WatchedPair nodes;
+      nodes.has_peer = has_peer;
+      nodes.run(1s);
+      cause_outage(nodes, kind, 1s);
+      nodes.run(OutageWatch::kFirstClientWait);
+      const std::string report = nodes.primary.take_entries().at(0).text;
+      CAPTURE(report);
+      const auto mentions = [&](const char* part) {
+        return report.find(part) != std::string::npos;
+      };
+      const bool is_own = has_peer && kind >= 2 && kind <= 4;
+      CHECK(mentions("on the other node") == (has_peer && kind < 2));
+      CHECK(mentions("on this node") == is_own);
+      CHECK(mentions("could not take over") == is_own);
     }
   }
 }

@@ -1,5 +1,6 @@
 #include "broker/telemetry/client_events.hpp"
 
+#include "broker/telemetry/roster.hpp"
 #include "tests/broker/packets.hpp"
 #include "tests/broker/recorded.hpp"
 
@@ -44,5 +45,27 @@ TEST_CASE("a trace shows every refused PUBLISH, and the timeline counts it") {
     CHECK(seen.starts_with("PUBLISH "));
     CHECK(seen.find("dropped 1 message") != std::string::npos);
     CHECK(recorded(lab, timeline::Kind::dropped).back().topic == topic);
+  }
+}
+
+TEST_CASE("only a connection that did not survive a hang ends at the start of the hang") {
+  Roster roster;
+  Lab lab;
+  lab.context().telemetry.notes.roster = &roster;
+  Client& early = lab.join(v5("early"));
+  Client& stale = lab.join(v5("stale"));
+  const Instant served_at = lab.now + 1s;
+  roster.note_served(served_at);
+  roster.hold_from(served_at + 2s);
+  lab.advance(2s);
+  early.lose();
+  lab.advance(2s);
+  stale.lose();
+  lab.join(v5("fresh")).lose();
+  const auto entries = recorded(lab, timeline::Kind::disconnected);
+  REQUIRE(entries.size() == 3);
+  for (const auto& entry : entries) {
+    const int delay_ms = entry.subject == "stale" ? 0 : entry.subject == "early" ? 1'000 : 3'000;
+    CHECK((entry.at - served_at).count() == delay_ms);
   }
 }
