@@ -28,10 +28,15 @@ const Command* command_at(const std::string& path) {
   return find_command(name);
 }
 
-// Returns the command of an entry of POST /v1/streams, or null unless it is live and only reads.
-const Command* merged_command(const Json& entry) {
+// Returns the command that an entry of POST /v1/streams names, or null.
+const Command* stream_entry_command(const Json& entry) {
   if (!entry.contains("command") || !entry.at("command").is_string()) return nullptr;
-  const Command* const command = find_command(text_of(entry, "command"));
+  return find_command(text_of(entry, "command"));
+}
+
+// Returns the command of such an entry, or null unless the command is live and only reads.
+const Command* merged_command(const Json& entry) {
+  const Command* const command = stream_entry_command(entry);
   if (command == nullptr || !is_for_broker(*command) || command->asks_password) return nullptr;
   const bool reads = command->effect == Command::Effect::reads ||
                      command->effect == Command::Effect::reads_sensitive;
@@ -115,11 +120,20 @@ void CommandDispatcher::respond_merged(HttpConnection& connection, httplib::Resp
                                        const AdminCall& caller, const CallerRights& rights) {
   const auto body = read_json_body(connection, rights);
   if (!body) return settings_.refuse(response, body.error().status, body.error().message);
+  const auto report_refused = [&](const std::string& error) {
+    for (std::size_t i = 0; body->is_array() && i < std::min(body->size(), kMergedStreamsMax); ++i)
+      if (const Command* const command = stream_entry_command(body->at(i))) {
+        AdminCall refused = caller;
+        refused.command = command->name;
+        refused.error = error;
+        report(std::move(refused));
+      }
+  };
   if (!body->is_array() || body->empty() || body->size() > kMergedStreamsMax ||
       !std::all_of(body->begin(), body->end(), merged_command))
-    return settings_.refuse(
+    return report_refused(refuse(
         response, 400,
-        fmt::format("Send a list of 1 to {} live commands that only read.", kMergedStreamsMax));
+        fmt::format("Send a list of 1 to {} live commands that only read.", kMergedStreamsMax)));
   const RowsHandler handler = [&](const Json& entries) -> Result<RowSource> {
     std::vector<OpenRows> streams;
     for (const Json& entry : entries)
@@ -132,7 +146,8 @@ void CommandDispatcher::respond_merged(HttpConnection& connection, httplib::Resp
       });
     return merge_rows(std::move(streams));
   };
-  start_rows(handler, *body, rights.is_still_valid, response);
+  const std::string refusal = start_rows(handler, *body, rights.is_still_valid, response);
+  if (!refusal.empty()) report_refused(refusal);
 }
 
 Result<RowSource> CommandDispatcher::open_live(const Command& command, Json arguments,

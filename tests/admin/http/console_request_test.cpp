@@ -265,7 +265,12 @@ TEST_CASE("merged streams are checked and reported one by one") {
                            R"([{"command":"backup download"}])", R"([{"command":"alert test"}])"})
     CHECK(served.post("/v1/streams", kOperator, body).status == 400);
   CHECK(served.post("/v1/streams", {}, R"([{"command":"watch"}])").status == 401);
-  CHECK(served.calls().size() == 3);
+  const std::vector<AdminCall> calls = served.calls();
+  REQUIRE(calls.size() == 6);
+  CHECK(calls[3].command == "status");
+  CHECK(calls[4].command == "backup download");
+  CHECK(calls[5].command == "alert test");
+  for (std::size_t i = 3; i < calls.size(); ++i) CHECK_FALSE(calls[i].error.empty());
 }
 
 TEST_CASE("the server names the author, and takes no path") {
