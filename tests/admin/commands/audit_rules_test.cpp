@@ -1,5 +1,7 @@
 #include "admin/commands/audit_rules.hpp"
 
+#include "admin/monitoring/change_entry.hpp"
+
 #include <doctest/doctest.h>
 
 using namespace tandemq;
@@ -34,4 +36,28 @@ TEST_CASE("an audited change has only the host of a URL, and no fingerprint") {
   CHECK(change_for_audit("  + address = wss://h:1/p?t=x mqtt://u:x@h mqtt://h:2") ==
         "  + address = wss://h:1(hidden) mqtt://(hidden) mqtt://h:2");
   CHECK(change_for_audit("8883.psk: replaced, SHA-256 0a1b2c3d") == "8883.psk: replaced");
+}
+
+TEST_CASE("no argument of any command takes a secret to the timeline") {
+  int recorded = 0;
+  for (const Command& command : commands()) {
+    Json arguments = Json::object();
+    for (const CommandArgument& argument : command.arguments) {
+      const std::string key(argument.name);
+      if (argument.type == CommandArgument::Type::boolean) {
+        arguments[key] = key != "dry_run";
+      } else {
+        arguments[key] = std::string(argument.secret ? "planted" : "mqtt://u:planted@h");
+      }
+    }
+    AdminCall call;
+    call.command = command.name;
+    call.arguments = arguments_for_audit(command, arguments);
+    const auto entry = change_entry(call, Instant{});
+    if (!entry) continue;
+    ++recorded;
+    const std::string kept = entry->subject + entry->topic + entry->text + entry->data;
+    CHECK_MESSAGE(kept.find("planted") == std::string::npos, kept);
+  }
+  CHECK(recorded > 0);
 }
