@@ -98,18 +98,25 @@ std::optional<AlertMessage> AlertRules::poll(const AlertConfig& config, const Al
   // The process may end soon, and the next primary assumes that the alerts have been sent.
   if (std::exchange(led_, leads) && !leads) is_urgent_ = true;
   if (next_.alerts.empty()) is_urgent_ = false;
-  // A warning of a loss may be early too, but leaves a message of the burst for a failover.
-  const bool warns_of_loss = std::ranges::any_of(next_.alerts, [](const Alert& one) {
-    return one.event == Alert::Event::problem && is_loss_imminent(problem_kind_of(one.kind));
-  });
-  const int burst = is_urgent_ ? kUrgentBurst : warns_of_loss ? kUrgentBurst - 1 : 1;
-  const Instant due_at = next_at_ - (burst - 1) * kInterval;
-  if (next_.alerts.empty() || facts.steady < due_at) return std::nullopt;
-  next_at_ = std::max(next_at_, facts.steady) + kInterval;
+  if (next_.alerts.empty() || !take_turn(facts.steady)) return std::nullopt;
+  warnings_.clear();
   is_urgent_ = false;
   next_.node = facts.node;
   next_.at = facts.wall;
   return std::exchange(next_, {});
+}
+
+// Returns whether `next_` may be sent now, and if so counts the message against a rate limit. Each
+// kind of warning has its own limit, so that warnings and failovers never delay each other.
+bool AlertRules::take_turn(Instant now) {
+  const auto take = [now](Instant& next_at, int burst) {
+    if (now < next_at - (burst - 1) * kInterval) return false;
+    next_at = std::max(next_at, now) + kInterval;
+    return true;
+  };
+  if (take(next_at_, is_urgent_ ? kUrgentBurst : 1)) return true;
+  return std::ranges::any_of(
+      warnings_, [&](ProblemKind kind) { return take(next_warning_at_[kind], kUrgentBurst); });
 }
 
 void AlertRules::watch_pair(const AlertFacts& facts) {
@@ -216,7 +223,10 @@ void AlertRules::watch_problems(const AlertConfig& config, const AlertFacts& fac
 
 void AlertRules::add(Alert alert, const AlertFacts& facts, bool is_urgent) {
   is_urgent_ = is_urgent_ || is_urgent;
-  if (!is_urgent && next_.alerts.size() >= kAlertsMax) {
+  const ProblemKind kind = problem_kind_of(alert.kind);
+  const bool is_first_warning = alert.event == Alert::Event::problem && is_loss_imminent(kind) &&
+                                warnings_.insert(kind).second;
+  if (!is_urgent && !is_first_warning && next_.alerts.size() >= kAlertsMax) {
     ++next_.omitted;
     return;
   }

@@ -19,6 +19,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -75,21 +76,24 @@ class AlertRules {
     Instant gone_at = Instant::never();  // The steady time since which it has been absent.
   };
 
+  bool take_turn(Instant now);
   void watch_pair(const AlertFacts& facts);
   void find_present(const AlertConfig& config, const AlertFacts& facts,
                     const std::vector<Problem>& open, Present& present) const;
   void watch_problems(const AlertConfig& config, const AlertFacts& facts, const Problems& problems);
   void add(Alert alert, const AlertFacts& facts, bool is_urgent);
 
-  std::map<Key, Announced> announced_;  // By this node, or by its primary.
-  bool led_ = false;                    // Whether this node led at the last poll.
-  bool awaits_whole_ = false;           // A failover has been announced, but not its end.
-  Instant whole_since_ = Instant::never();
+  std::map<Key, Announced> announced_;      // By this node, or by its primary.
+  bool led_ = false;                        // Whether this node led at the last poll.
+  bool awaits_whole_ = false;               // A failover has been announced, but not its end.
+  Instant whole_since_ = Instant::never();  // The steady time since which the pair is whole.
   Instant lost_at_ = Instant::never();
   bool has_announced_loss_ = false;
   AlertMessage next_;
   bool is_urgent_ = false;  // Whether `next_` has an urgent alert.
   Instant next_at_;         // The steady time from which a message that is not urgent may be sent.
+  std::set<ProblemKind> warnings_;  // The kinds of the warnings of a loss in `next_`.
+  std::map<ProblemKind, Instant> next_warning_at_;  // Like `next_at_`, for each of those kinds.
 };
 
 }  // namespace tandemq

@@ -110,6 +110,41 @@ TEST_CASE("a warning of a loss is sent at once, and is not resolved by the loss"
   }
 }
 
+TEST_CASE("no storm of other alerts delays a warning of a loss") {
+  for (const auto& kinds : {std::pair(ProblemKind::queue_near_limit, ProblemKind::disk_filling),
+                            std::pair(ProblemKind::disk_filling, ProblemKind::queue_near_limit)}) {
+    for (int storm = 0; storm < 8; ++storm) {
+      CAPTURE(storm);
+      Watched node(Standing::leads);
+      node.faults = {{kinds.second, "b"}};
+      for (int i = 0; i < storm; ++i) {
+        node.take_over("the primary has failed");
+        node.faults.emplace_back(kinds.second, std::to_string(i));
+        node.run(1s);
+      }
+      for (std::size_t i = 0; i < AlertRules::kAlertsMax; ++i)
+        node.faults.emplace_back(ProblemKind::queue_full, std::to_string(i));
+      node.run(1s);
+      node.faults.emplace_back(kinds.first, "b");
+      const Lines sent = node.run(1s);
+      REQUIRE(sent.size() == 1);
+      CHECK(sent[0].ends_with(fmt::format("problem {} b", rule_of(kinds.first).name)));
+    }
+  }
+}
+
+TEST_CASE("a storm of warnings is combined, and delays no failover") {
+  Watched node(Standing::leads);
+  std::size_t messages = 0;
+  for (int i = 0; i < 50; ++i) {
+    node.faults.emplace_back(ProblemKind::queue_near_limit, std::to_string(i));
+    messages += node.run(1s).size();
+  }
+  CHECK(messages == 1 + AlertRules::kUrgentBurst);
+  node.take_over("the primary has failed");
+  CHECK(node.run(1s).size() == 1);
+}
+
 TEST_CASE("either node reports what the other has set aside") {
   for (const Standing standing : {Standing::leads, Standing::follows}) {
     Watched node(standing);
