@@ -55,9 +55,12 @@ Json to_json(const ProblemEpisode& episode) {
   }
   json["ended_at"] = episode.ended_at.ms;
   json["interrupted"] = episode.was_interrupted;
-  json["text"] = fmt::format("From {} {} {}: {}", since,
-                             episode.was_interrupted ? "to an unknown time, at the latest" : "to",
-                             show_log_time(episode.ended_at.ms), finding_of(episode.problem));
+  json["text"] =
+      fmt::format("From {} {} {}{}: {}", since,
+                  episode.was_interrupted ? "to an unknown time, at the latest" : "to",
+                  show_log_time(episode.ended_at.ms),
+                  episode.was_interrupted ? " (TIMES and LAST cover only its start)" : "",
+                  finding_of(episode.problem));
   return json;
 }
 

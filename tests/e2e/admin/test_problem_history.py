@@ -43,6 +43,7 @@ def test_one_queue_is_an_alert_before_the_loss_and_is_listed_after_a_restart(dae
         wait_until(lambda: one.problem("queue_near_limit"), "the new warning", one.text)
         assert episodes(one, since="1h") == [("historian", True, True), ("historian", False, None)]
         assert all(("to an unknown time" in row["text"]) == row["interrupted"]
+                   == ("cover only its start" in row["text"])
                    for row in one.ask_rows("problems", since="1h") if "interrupted" in row)
         assert episodes(one, until="1h") == []
 
