@@ -134,9 +134,9 @@ constexpr Command kNodeCommands[] = {
      .group = Group::diagnosis,
      .description =
          "Lists problems with clients, addresses, topics and this node, worst first. Each problem "
-         "includes advice. Resolved problems stay in the list. With --since or --until, it lists "
-         "the problems that were open in that period, oldest first, also after a restart. It works "
-         "on either node.",
+         "includes advice. Resolved problems stay in the list, but a restart can clear them. With "
+         "--since or --until, it lists the problems that were open in that period, oldest first, "
+         "also after a restart. It works on either node.",
      .effect = Effect::reads,
      .place = Place::node,
      .response = Response::rows,
