@@ -3,12 +3,14 @@
 #include "base/fmt.hpp"
 #include "net/bridge_session.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
 constexpr Milliseconds kBridgeProbeInterval = 1h;
+constexpr Milliseconds kFailedBridgeProbeInterval = 1min;
 constexpr Milliseconds kBridgeCompareInterval = 1s;
 
 }  // namespace
@@ -21,6 +23,10 @@ void BridgeProbe::request(Reply reply) {
 }
 
 void BridgeProbe::on_link_lost() {
+  // The next standby may be the other node, so each link gets its own result.
+  result_.clear();
+  result_unsent_ = false;
+  schedule();
   if (const Reply reply = std::exchange(reply_, nullptr))
     reply(failure("the connection to the standby was lost before it responded"));
 }
@@ -78,6 +84,7 @@ void BridgeProbe::set_result(Steps steps) {
   result_ = std::move(steps);
   result_unsent_ = true;
   const std::vector<std::string> now = errors();
+  if (!now.empty()) due_at_ = std::min(due_at_, node_.clock.now() + kFailedBridgeProbeInterval);
   if (now == before) return;
   for (const std::string& error : now) node_.log->warn("{}", error);
 }

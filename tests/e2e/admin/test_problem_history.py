@@ -65,6 +65,9 @@ def test_a_problem_is_recorded_once_although_the_primary_changes(pair, tmp_path)
                 "one entry for the start and one for the end")
     assert [row["kind"] for row in a.ask_rows("events", kind="problem,resolved")
             if row.get("code") == "bridge_down"] == ["problem"]
+    nodes.until(lambda: b.status().get("unreachable_sites"), "the standby's probe")
+    a.stop()
+    wait_until(lambda: not b.status().get("unreachable_sites"), "the end of its result", b.text)
 
 
 def test_both_nodes_list_the_problems_of_the_standbys_machine(pair):
