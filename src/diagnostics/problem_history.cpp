@@ -4,6 +4,7 @@
 #include "broker/telemetry/problem_warnings.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
@@ -30,6 +31,22 @@ bool records_start(const Problem& problem, const ProblemHistory::Observer& obser
   return !problem.is_copy && (observer.leads || is_local);
 }
 
+// Returns the words that announce the end of a problem. A finding about the standby also ends when
+// the standby disconnects or takes over, so its end is no proof of a repair.
+std::string problem_end_prefix(const Problem& problem, std::string_view node) {
+  constexpr std::array kOfStandby = {
+      ProblemKind::standby_behind,  ProblemKind::standby_sink,  ProblemKind::standby_not_ready,
+      ProblemKind::standby_bridge,  ProblemKind::modes_differ,  ProblemKind::settings_differ,
+      ProblemKind::versions_differ, ProblemKind::clocks_differ, ProblemKind::vip_on_standby,
+      ProblemKind::needs_standby,   ProblemKind::no_heartbeats};
+  const bool needs_peer = std::ranges::count(kOfStandby, problem.kind) > 0 ||
+                          (problem.kind == ProblemKind::port_blocked && problem.subject != node) ||
+                          (problem.kind == ProblemKind::doctor &&
+                           !problem.subject.starts_with(fmt::format("{} (", node)));
+  return needs_peer ? "No longer reported (fixed, or the standby left or took over): "
+                    : "Resolved: ";
+}
+
 timeline::Entry problem_entry(timeline::Kind kind, Problem problem,
                               const ProblemHistory::Observer& observer) {
   problem.since += -observer.ahead;
@@ -39,7 +56,8 @@ timeline::Entry problem_entry(timeline::Kind kind, Problem problem,
           .kind = kind,
           .subject = problem.subject,
           .code = std::string(rule_of(problem.kind).name),
-          .text = (problem.resolved ? "Resolved: " : "") + finding_of(problem),
+          .text = (problem.resolved ? problem_end_prefix(problem, observer.node) : "") +
+                  finding_of(problem),
           .data = encode_problem(problem)};
 }
 

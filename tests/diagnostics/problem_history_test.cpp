@@ -134,6 +134,21 @@ TEST_CASE("a former primary does not resolve the problems that it has passed on"
   CHECK(pair.episodes() == "x 1-;");
 }
 
+TEST_CASE("the end of a finding about the standby does not claim a repair") {
+  const auto end_text = [](ProblemKind kind, const std::string& subject) {
+    RecordingPair pair;
+    pair.begin("a", kind, subject);
+    pair.nodes["a"].problems.end(kind, subject);
+    pair.poll();
+    REQUIRE(pair.entries.size() == 2);
+    return pair.entries.back().text;
+  };
+  for (const auto kind : {ProblemKind::standby_bridge, ProblemKind::settings_differ})
+    CHECK(end_text(kind, "b").starts_with("No longer reported"));
+  CHECK(end_text(ProblemKind::doctor, "b (secrets)").starts_with("No longer reported"));
+  CHECK(end_text(ProblemKind::doctor, "a (secrets)").starts_with("Resolved: "));
+}
+
 TEST_CASE("a flood of one kind is summed, and each evicted problem has an end") {
   RecordingPair pair;
   for (int i = 0; i < 600; ++i) pair.begin("a", ProblemKind::refused, std::to_string(i));
