@@ -54,6 +54,7 @@ const dismiss = () => confirm({
 
 function Problem({ problem, brief, isPast, onOthers }) {
   const { kind, resolved, finding, remedy, others, since_at: since, last_at: last } = problem;
+  const hasEnd = resolved && !problem.interrupted;
   const page = !brief && !resolved && remedyPage(kind);
   const timeline = kind === 'clients_missing' ? timelineLink({ period: '30d', kind: 'outage,missing' })
     : timelineLink({ since: since - LEAD_MS, client: isClientProblem(kind, problem.subject) && problem.subject });
@@ -61,8 +62,8 @@ function Problem({ problem, brief, isPast, onOthers }) {
     <div>
       <div class="problem-head"><strong>${words(kind)}</strong><${Subject} problem=${problem} />
         ${resolved && html`<${Badge}>${problem.interrupted ? 'Open until a restart' : 'Resolved'}<//>`}
-        <span class="problem-time">${problem.count > 1 && `${count(problem.count)} times · `}
-          ${resolved ? 'last ' : 'began '}<${Time} at=${resolved ? last : since} /></span></div>
+        <span class="problem-time">${problem.count > 1 && `${problem.interrupted ? 'at least ' : ''}${count(problem.count)} times · `}
+          ${hasEnd ? 'last ' : 'began '}<${Time} at=${hasEnd ? last : since} /></span></div>
       <p><${Sentence} text=${finding} /></p>
       ${!brief && (isPast || !resolved) && html`<p class="problem-remedy"><b>What to do</b> <${Sentence} text=${remedy} /></p>`}
       ${!brief && html`<${Button} small icon="history" href=${timeline}>Timeline<//>`}
