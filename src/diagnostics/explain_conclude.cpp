@@ -26,6 +26,11 @@ const HistoryRow* last_of(const std::vector<HistoryRow>& rows, HistoryKind kind)
   return found == rows.rend() ? nullptr : &*found;
 }
 
+// Returns whether `row` exists, and began after all events of `other`, if that exists.
+bool is_newer_row(const HistoryRow* row, const HistoryRow* other) {
+  return row != nullptr && (other == nullptr || row->at > std::max(other->at, other->last));
+}
+
 // A delivery that was released has no message any more, but the packet id of its PUBLISH.
 std::string topic_of(const DeliveryReport& delivery, const std::vector<HistoryRow>& rows) {
   if (delivery.message) return delivery.message->topic;
@@ -62,11 +67,19 @@ std::string describe_presence(const ClientSnapshot& snapshot, const std::vector<
   if (!snapshot.session) {
     const HistoryRow* ended = last_of(rows, HistoryKind::ended);
     const HistoryRow* refused = last_of(rows, HistoryKind::refused);
+    const HistoryRow* opened = last_of(rows, HistoryKind::opened);
+    const HistoryRow* left = last_of(rows, HistoryKind::suspended);
+    if (is_newer_row(opened, ended) && is_newer_row(opened, left) && is_newer_row(opened, refused))
+      return fmt::format(
+          "{}has no session: nothing is kept for it. It connected at {}, and the period that was "
+          "searched has no record of the end of that connection. A broker that crashes leaves no "
+          "such record.",
+          client, show(std::max(opened->at, opened->last).ms));
     if (refused != nullptr && (ended == nullptr || refused->at > ended->at))
       return fmt::format("{}has no session: its CONNECT was refused at {}, {}.", client,
                          show(refused->at.ms), detail_of(*refused));
-    if (ended == nullptr) return client + "has no session: nothing is kept for it.";
-    const HistoryRow* left = last_of(rows, HistoryKind::suspended);
+    if (ended == nullptr || is_newer_row(opened, ended))
+      return client + "has no session: nothing is kept for it.";
     if (left != nullptr && left->at == ended->at)
       return fmt::format(
           "{}left at {} ({}), and its session ended with the connection, because it asks for a new "
@@ -95,11 +108,16 @@ std::optional<std::string> explain_missed_messages(const ClientSnapshot& snapsho
   const HistoryRow* const ended = last_of(rows, HistoryKind::ended);
   if (ended == nullptr || snapshot.session->subscriptions == 0) return std::nullopt;
   if (ended->at >= snapshot.client->connected_at) return std::nullopt;  // It was not away.
+  // With a further connection in between, `ended` is not the start of the last absence.
+  const auto connects = std::count_if(rows.begin(), rows.end(), [ended](const HistoryRow& row) {
+    return row.kind == HistoryKind::opened && is_newer_row(&row, ended);
+  });
+  const std::string period = connects > 1 ? "until" : "from " + show(ended->at.ms) + " to";
   return fmt::format(
-      "It was away from {} to {}. Messages published meanwhile were not kept, because it asks for "
+      "It was away {} {}. Messages published meanwhile were not kept, because it asks for "
       "a new session each time (Clean Session, or Session Expiry 0). Switch that off in the device "
       "if it needs them. {}",
-      show(ended->at.ms), show(snapshot.client->connected_at.ms), kKeepSession);
+      period, show(snapshot.client->connected_at.ms), kKeepSession);
 }
 
 // Returns a text such as "'a', 'b', 'c' and 3 more".

@@ -318,3 +318,15 @@ TEST_CASE("each drop and visit is counted once, however much of it the History s
     CHECK(explain(lab, "visitor").rows.size() == 3);
   }
 }
+
+TEST_CASE("a departure before the newest connect is not the last one") {
+  Lab lab;
+  lab.join(v5("c")).disconnect();
+  lab.advance(5s);
+  lab.join(v5("c"));
+  const auto rows =
+      merge_timeline({}, recorded(lab, timeline::Kind::connected, timeline::Kind::disconnected));
+  const std::string note = explain_client(ClientSnapshot(), rows, show).front();
+  CHECK(note.find("left at") == std::string::npos);
+  CHECK(note.find("It connected at T+5") != std::string::npos);
+}
