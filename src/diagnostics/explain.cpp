@@ -1,6 +1,7 @@
 #include "diagnostics/explain.hpp"
 
 #include "base/fmt.hpp"
+#include "base/json.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/telemetry/client_events.hpp"
 #include "diagnostics/problem_watch.hpp"
@@ -134,6 +135,25 @@ std::uint64_t match_rows(const timeline::Entry& entry, const HistoryRow& event,
     if (row.text.empty()) row.text = event.text;
   }
   return left;
+}
+
+// The next primary logs the end of the connections that an outage has broken, with its own time.
+// Adds the delay to such a row.
+void note_late_departure(const timeline::Entry& outage, std::vector<HistoryRow>& rows) {
+  const auto fields = parse_json(outage.data);
+  if (!fields || !fields->contains("downtime_ms") || !fields->at("downtime_ms").is_number()) return;
+  // Sessions are suspended in pages, which may continue after the first client is served.
+  const Instant end = outage.at + Milliseconds(fields->value("downtime_ms", std::int64_t{0})) + 1s;
+  auto row = std::partition_point(rows.begin(), rows.end(),
+                                  [&outage](const HistoryRow& one) { return one.at < outage.at; });
+  for (; row != rows.end() && row->at <= end; ++row) {
+    if (row->kind == HistoryKind::opened || row->kind == HistoryKind::resumed) return;
+    if (row->kind == HistoryKind::suspended &&
+        (row->text.empty() || row->text == "the broker stopped"))
+      row->text = fmt::format(
+          "the broker stopped serving about {:.1f} s earlier; recorded after that outage",
+          to_seconds(row->at - outage.at));
+  }
 }
 
 std::string_view describe_wait(Wait wait) {
@@ -311,6 +331,8 @@ std::vector<HistoryRow> merge_timeline(std::vector<HistoryRow> rows,
     return a.kind == HistoryKind::suspended && b.kind == a.kind && a.lsn == 0 && b.lsn != 0;
   };
   merged.erase(std::unique(merged.begin(), merged.end(), is_repeat), merged.end());
+  for (const timeline::Entry& entry : entries)
+    if (entry.kind == timeline::Kind::outage) note_late_departure(entry, merged);
   return merged;
 }
 

@@ -330,3 +330,15 @@ TEST_CASE("a departure before the newest connect is not the last one") {
   CHECK(note.find("left at") == std::string::npos);
   CHECK(note.find("It connected at T+5") != std::string::npos);
 }
+
+TEST_CASE("a departure that is logged after an outage says when the service ended") {
+  const timeline::Entry outage{
+      .at = Instant{100'000}, .kind = timeline::Kind::outage, .data = R"({"downtime_ms":30400})"};
+  for (const int seconds : {-5, 30, 60}) {
+    HistoryRow row;
+    row.at = outage.at + Seconds(seconds);
+    row.kind = HistoryKind::suspended;
+    const std::string detail = detail_of(merge_timeline({row}, {outage}).at(0));
+    CHECK((detail.find("about 30.0 s earlier") != std::string::npos) == (seconds == 30));
+  }
+}

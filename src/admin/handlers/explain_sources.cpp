@@ -225,7 +225,9 @@ Result<std::vector<HistoryRow>> read_client_rows(const AdminContext& admin,
     const bool is_drop_sum = row.kind == HistoryKind::dropped && row.number > 0;
     return is_outside(query, row) || (is_drop_sum && !query.topic.empty());
   });
-  return merge_timeline(std::move(rows), read_entries(admin, query, selection, range));
+  rows = merge_timeline(std::move(rows), read_entries(admin, query, selection, range));
+  const timeline::Query outages{.kinds = {timeline::Kind::outage}};
+  return merge_timeline(std::move(rows), read_entries(admin, query, outages, range));
 }
 
 Result<TopicRows> read_topic_rows(const AdminContext& admin, const ExplainQuery& query,
