@@ -32,7 +32,8 @@ void Node::begin_service(Term term) {
   OutageWatch::Lead lead{
       .term = term.counter,
       .has_peer = is_in_pair(config_),
-      .is_unproven = event == name_of(Event::promote) || event == name_of(Event::waited)};
+      .is_unproven = event == name_of(Event::promote) || event == name_of(Event::waited),
+      .node = config_.node_id};
   if (event == name_of(Event::handed_over)) {
     const std::string& reason = pair_->offer_reason();
     if (reason.empty()) {

@@ -66,7 +66,7 @@ void OutageWatch::note_hang(Instant since, Instant now) {
   if (phase_ == Phase::follows) return;
   if (phase_ == Phase::resumes) end_outage(ready_at_);
   mark_ = {since, OutageCause::hang, true};
-  lead_ = {lead_.term, lead_.has_peer};
+  lead_ = {.term = lead_.term, .has_peer = lead_.has_peer, .node = lead_.node};
   phase_ = Phase::resumes;
   ready_at_ = now;
   has_hung_ = knows_clients_ = true;
@@ -156,9 +156,9 @@ void OutageWatch::end_outage(Instant at) {
 
   const CauseWords& words = kCauseWords[static_cast<std::size_t>(cause)];
   const bool names_node = lead_.has_peer && ((cause >= crash && cause <= hang) || cause == stop);
-  const char* const place = !names_node    ? ""
-                            : mark_.is_own ? "on this node, "
-                                           : "on the other node, ";
+  const std::string place = !names_node    ? ""
+                            : mark_.is_own ? "on node " + lead_.node + ", "
+                                           : "on the peer of node " + lead_.node + ", ";
   const std::string text = fmt::format(
       "No service for {}: {}{}{}. Clients connected before: {}.", lasted, place, words.text,
       was_blind                        ? ", and the standby was down too"
@@ -226,7 +226,7 @@ void OutageWatch::end_lead(OutageCause cause, Instant now) {
   if (!is_deposed) {
     if (phase_ == Phase::resumes) end_outage(ready_at_);
     if (phase_ == Phase::awaits_clients)
-      report_clients("clients_awaited", " Then this node stopped serving.", now);
+      report_clients("clients_awaited", " Then node " + lead_.node + " stopped serving.", now);
     mark_ = {now, cause, true};
   }
   phase_ = Phase::follows;

@@ -58,6 +58,7 @@ class OutageWatch {
     OutageCause offer = OutageCause::unknown;  // The reason, if the primary has handed over.
     Milliseconds noticed_after{};              // The time that the primary took to see that fault.
     bool is_unproven = false;  // The other node may have served unseen, as before a promotion.
+    std::string node{};        // The name of this node. Reports are read on both nodes.
   };
   struct Outage {
     Instant at{};

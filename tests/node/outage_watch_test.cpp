@@ -41,7 +41,7 @@ struct WatchedPair {
     primary = std::move(next);
     standby = OutageWatch({}, OutageCause::crash);
     primary.roster().restart(Roster::Copy::peer);
-    primary.begin_lead({.has_peer = has_peer}, now);
+    primary.begin_lead({.has_peer = has_peer, .node = "a"}, now);
   }
   void fail_over(Milliseconds gap) {
     standby.hear_primary(now, OutageCause::crash);
@@ -132,8 +132,8 @@ TEST_CASE("the report of an outage names the failed node only in a pair") {
         return report.find(part) != std::string::npos;
       };
       const bool is_own = has_peer && kind >= 2 && kind <= 4;
-      CHECK(mentions("on the other node") == (has_peer && kind < 2));
-      CHECK(mentions("on this node") == is_own);
+      CHECK(mentions("on the peer of node a,") == (has_peer && kind < 2));
+      CHECK(mentions("on node a,") == is_own);
       CHECK(mentions("could not take over") == is_own);
     }
   }
