@@ -54,8 +54,12 @@ void record_visit(const Step& step, const Connection& connection, timeline::Kind
   // may have connected to the other node since.
   const Roster* const roster = step.context.telemetry.notes.roster;
   if (kind == timeline::Kind::disconnected && roster != nullptr &&
-      roster->served_until(step.now) > connection.origin->opened_at)
+      roster->served_until(step.now) > connection.origin->opened_at) {
     entry.at = roster->served_until(step.now);
+    if (entry.at < step.now &&
+        (entry.code == "connection_lost" || entry.code == "keep_alive_timeout"))
+      entry.text = "The broker hung or was paused, and the connection did not survive";
+  }
   Writer writer(entry.data);
   writer.varint_bytes(connection.origin->address);
   writer.varint_bytes(excerpt(connection.user_name));

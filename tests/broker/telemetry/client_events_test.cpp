@@ -67,5 +67,6 @@ TEST_CASE("only a connection that did not survive a hang ends at the start of th
   for (const auto& entry : entries) {
     const int delay_ms = entry.subject == "stale" ? 0 : entry.subject == "early" ? 1'000 : 3'000;
     CHECK((entry.at - served_at).count() == delay_ms);
+    CHECK(entry.text.starts_with("The broker hung") == (entry.subject == "stale"));
   }
 }
