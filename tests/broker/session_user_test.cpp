@@ -49,7 +49,7 @@ TEST_CASE("the client id of another user gives neither its session nor a right t
     CHECK(answer_to(lab, "", v5("sensor", 1'000, clean)) == "CONNACK 0x87");
   }
   const auto advice = [&] {
-    return lab.context().telemetry.notes.problems.open(ProblemKind::login_failed).at(0).detail;
+    return lab.context().telemetry.notes.problems.open(ProblemKind::refused).at(0).detail;
   };
   CHECK(advice().ends_with("'tandemqctl sessions delete' ends it"));
   Client& again = connect_as(lab, "alice", v5("sensor", 1'000));
