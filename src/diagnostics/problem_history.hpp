@@ -43,7 +43,7 @@ class ProblemHistory {
   struct Known {
     Problem problem;
     Start start = Start::not_ours;
-    // The time from which its absence means its end. Never: the new Node has not polled yet.
+    // The time from which an absent problem has ended. Never: the new Node has not polled yet.
     Instant awaited_until{};
   };
   struct OfKind {

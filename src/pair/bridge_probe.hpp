@@ -32,7 +32,7 @@ class BridgeProbe {
   // of all bridges, or an error if the link is lost or another request replaces this one. Only for
   // the primary.
   void request(Reply reply);
-  void on_link_lost();  // Fails the pending request, if there is one.
+  void on_link_lost();  // Forgets the last result, and fails the pending request, if any.
   // Returns the frames to send to the peer now: the primary's request for a probe of the bridges,
   // or the standby's result. On the standby it also advances the probe.
   std::vector<Frame> frames_to_send(bool is_standby);

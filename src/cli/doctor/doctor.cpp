@@ -378,7 +378,7 @@ Json to_json(const doctor::Diagnosis& diagnosis) {
 }
 
 // Replaces the warnings that the broker has from the last run. A broker that is down gets none.
-// Adds a warning to `all` if a running broker does not accept them.
+// Adds a warning to `all` if a running broker refuses the submission.
 void submit_diagnoses(const AdminClient& client, std::vector<doctor::Diagnosis>& all) {
   std::map<std::string, std::string> warnings;
   for (const doctor::Diagnosis& one : all)
