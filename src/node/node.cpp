@@ -410,6 +410,9 @@ void Node::stop() {
   if (!stop_at_.is_never()) return;  // Already stopping.
   stop_at_ = clock_.now() + kShutdownTimeout;
   end_service();
+  // The successor inherits the open problems, and records only their ends.
+  if (runner_.leads())
+    record_problems(primary_->broker().context().telemetry.notes.problems, clock_.now());
   // A node that has stepped down can neither write node.state nor forward commands, so they wait
   // for its next role.
   if (after_run_ == AfterRun::restart && !disk_guard_.is_late()) admin_->set_accepting(false);
