@@ -16,7 +16,8 @@ class KafkaCluster(Kafka):
         self.configure(**attributes)
 
     def _launch(self, *options):
-        super()._launch(*options, *(f"--broker={address}" for address in self.others))
+        super()._launch(*options, *(f"--broker={address}" for address in self.others),
+                        *(f"--direct=127.0.0.1:{free_port()}" for _ in self.others))
 
     def configure(self, **attributes):
         """Sets attributes of kafka_standin_state.Cluster."""

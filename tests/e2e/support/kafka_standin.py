@@ -219,8 +219,9 @@ def parse_options():
     parser.add_argument("--password", help="requires SASL PLAIN or SCRAM with the user sink")
     parser.add_argument("--broker", type=parse_address, metavar="[HOST:]PORT", action="append",
                         default=[], help="a further broker")
-    parser.add_argument("--direct", type=parse_address, metavar="[HOST:]PORT",
-                        help="a second listener, without TLS, login and faults")
+    parser.add_argument("--direct", type=parse_address, metavar="[HOST:]PORT", action="append",
+                        default=[],
+                        help="once for each broker: a second listener, without TLS, login and faults")
     parser.add_argument("--control", type=int, metavar="DESCRIPTOR", help="a socket for commands")
     parser.add_argument("--relay", type=parse_address, metavar="HOST:PORT",
                         help="only adds faults to a real server on this machine")
@@ -245,9 +246,9 @@ async def main(options):
     listeners = [Listener(address, make_session, policy, tls) for address in addresses]
     for listener in listeners:
         await listener.start()
-    if direct := options.direct:
-        await Listener(direct, lambda: Session(cluster, Policy(), [direct] * len(addresses)),
-                       Policy()).start()
+    # As in a real cluster, each broker has its own address.
+    for direct in options.direct:
+        await Listener(direct, lambda: Session(cluster, Policy(), options.direct), Policy()).start()
     await (listeners[0].server.serve_forever() if options.control is None else
            obey(Brokers(cluster, listeners), options.control))
 
