@@ -60,7 +60,12 @@ void RocksStore::flush_tables() {
   sync();
   ensure_written(db_->Flush(rocksdb::FlushOptions(), families_));
   unflushed_bytes_ = 0;
-  wal_bytes_at_flush_ = wal_->appended_bytes();
+  // The records after the tables' position count towards the next flush. Their size is an estimate.
+  const std::uint64_t appended = wal_->appended_bytes();
+  const Lsn last = std::max<Lsn>(last_lsn(), written_lsn_);
+  const Lsn records = last - std::min<Lsn>(flushed_lsn_, written_lsn_);
+  const std::uint64_t record_bytes = (appended - wal_bytes_at_flush_) / std::max<Lsn>(records, 1);
+  wal_bytes_at_flush_ = appended - (last - written_lsn_) * record_bytes;
   flushed_lsn_ = written_lsn_;
 }
 

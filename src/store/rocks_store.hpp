@@ -144,7 +144,7 @@ class RocksStore final : public Store {
   // Only the thread that writes the tables uses these.
   std::unique_ptr<rocksdb::WriteBatch> batch_;  // Keeps its capacity from write to write.
   std::uint64_t unflushed_bytes_ = 0;           // The approximate size of the memtables.
-  std::uint64_t wal_bytes_at_flush_ = 0;        // Wal::appended_bytes() at the last flush.
+  std::uint64_t wal_bytes_at_flush_ = 0;        // Wal::appended_bytes() up to flushed_lsn_.
   Lsn written_lsn_ = 0;                         // The position of the tables in memory.
   bool compactions_paused_ = false;
 

@@ -424,6 +424,20 @@ TEST_CASE("a crash takes the tables back to tables_flushed_lsn(), and the log ha
   CHECK(crashed()->last_lsn() == 18);
 }
 
+TEST_CASE("a late round of the tables does not keep the newer log from being trimmed") {
+  for (Lsn late = 1; late <= 100; late += 11) {
+    CAPTURE(late);
+    const TempDirectory directory;
+    RocksOptions options = options_of(directory.path());
+    options.wal_segment_bytes = 10'000;
+    const auto store = opened(options);
+    for (Lsn lsn = 1; lsn <= 100; ++lsn) append(*store, lsn, noise(lsn, 1'000));
+    store->write_tables(tables_at(late));
+    store->write_tables(tables_at(100));
+    CHECK(store->tables_flushed_lsn() == (late <= 80 ? 100 : late));  // Two segments hold 20.
+  }
+}
+
 TEST_CASE("the stats of a store are about right") {
   const TempDirectory directory;
   {
