@@ -95,6 +95,7 @@ std::array<char, 16> PasswordCheck::digest(LoginMemory& memory) const {
 CheckResult PasswordCheck::verify_token(const Token& token) const {
   CheckResult result;
   auto claims = verify_jwt(password_, token.rules->keys, token.rules->policy, token.now);
+  result.is_guess = !claims && claims.error().cause == Error::Cause::credentials;
   if (!claims) {
     result.reason = std::move(claims.error().text);
   } else if (!token.user_name.empty() && token.user_name != claims->user) {

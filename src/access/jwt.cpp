@@ -59,9 +59,15 @@ Result<std::uint64_t> check_signature(const TokenView& token, const StrictJson& 
     fits = true;
     if (one.key.verify(token.signed_part, *signature)) return one.key.fingerprint();
   }
-  if (!known) return failure("the token's kid matches no key");
+  if (!known) return failure("the token's kid matches no key", Error::Cause::missing);
   if (!fits) return failure("the token's alg does not match its key");
   return failure("the token's signature is wrong");
+}
+
+// Returns the error for a token whose signature was not verified; see verify_jwt().
+tl::unexpected<Error> unverified_token(Error error) {
+  if (error.cause != Error::Cause::missing) error.cause = Error::Cause::credentials;
+  return tl::unexpected(std::move(error));
 }
 
 // Parses a NumericDate: seconds since 1970, possibly fractional. A huge value becomes never().
@@ -135,10 +141,10 @@ Result<JwtClaims> verify_jwt(std::string_view token, const JwtKeys& keys, const 
   const auto parts = split_token(token);
   if (!parts) return failure("the token does not have three parts");
   const auto header = parse_part(parts->header, "header");
-  if (!header) return tl::unexpected(header.error());
+  if (!header) return unverified_token(header.error());
   // The payload is not trusted, or even parsed, until the signature has been verified.
   const auto signer = check_signature(*parts, *header, keys);
-  if (!signer) return tl::unexpected(signer.error());
+  if (!signer) return unverified_token(signer.error());
   const auto claims = parse_part(parts->payload, "payload");
   if (!claims) return tl::unexpected(claims.error());
   const auto expires_at = check_times(*claims, policy, now);

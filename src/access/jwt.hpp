@@ -39,7 +39,8 @@ constexpr std::size_t kJwtSizeMax = 8'192;  // Bytes.
 bool looks_like_jwt(std::string_view password);
 
 // Verifies the signature, times, issuer and audience, and returns the claims. The error is a clause
-// for the log and for the client, and never quotes the token.
+// for the log and for the client, and never quotes the token. Its cause is `missing` if no key has
+// the token's kid, and `credentials` if the header or the signature is wrong.
 Result<JwtClaims> verify_jwt(std::string_view token, const JwtKeys& keys, const JwtPolicy& policy,
                              Instant now);
 

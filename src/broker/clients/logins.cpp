@@ -284,11 +284,16 @@ Milliseconds record_check_result(Step& step, const LoginCheck& check, const Chec
   const bool is_new = !result.unavailable && context.logins.known.put(check.digest, result.granted);
   if (!result.granted && !result.unavailable) ++context.telemetry.counters.logins_failed;
   if (check.attempt && is_new) {
-    if (!result.granted) return count_wrong_guess(step, *check.attempt, connection);
-    context.logins.throttle.record_success(*check.attempt);
-  } else if (check.attempt) {
-    context.logins.throttle.withdraw(*check.attempt);
+    if (result.granted) {
+      context.logins.throttle.record_success(*check.attempt);
+    } else if (result.is_guess) {
+      return count_wrong_guess(step, *check.attempt, connection);
+    } else {
+      context.logins.throttle.withdraw(*check.attempt);
+    }
+    return 0ms;
   }
+  if (check.attempt) context.logins.throttle.withdraw(*check.attempt);
   if (!result.granted && !result.unavailable && connection != nullptr)
     note_repeated(step, *connection, check.digest);
   return 0ms;

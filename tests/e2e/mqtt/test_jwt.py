@@ -111,6 +111,30 @@ def test_bad_signature(guarded, keys, version, alg):
     refused(guarded, version, forged, "signature is wrong")
 
 
+@rule("only forged tokens count as guesses", NEW)
+def test_guesses(daemon, tmp_path, keys, version):
+    key, delayed = keys["HS256"], "too many different wrong logins"
+    options = token_options(key_set(tmp_path / "keys.json", key))
+    broker = daemon(*(option for option in options if "max_failures" not in option))
+
+    def expect_refusal(token, user=""):
+        with broker.client(version) as client:
+            client.connect(user=user, password=token, reason=BAD_PASSWORD[version])
+        return delayed in broker.text()
+
+    for device in range(15):
+        for fault in ({"exp": 1_000_000_000}, {"nbf": 4_000_000_000}, {"aud": "another"},
+                      {"header": {"kid": "removed"}}):
+            assert not expect_refusal(key.token(jti=device, **fault))
+        assert not expect_refusal(key.token(jti=device), user="root")
+    for device in range(60):
+        broker.connected(version, password=key.token(jti=device)).disconnect()
+    for guess in range(6):
+        if expect_refusal(f"{key.token().rsplit('.', 1)[0]}.{url64(bytes([guess]) * 32)}"):
+            break
+    broker.await_text(delayed)
+
+
 @rule("alg none is refused, with a signature and without", NEW + OLD)
 def test_alg_none(guarded, keys, version):
     why = "the token's alg is not HS256"
