@@ -118,8 +118,30 @@ Result<void> check_parties(const StrictJson& claims, const JwtPolicy& policy) {
   return {};
 }
 
+// Returns the claim with this name or dotted path, or null. A name may contain dots itself, as
+// Auth0's https://example.com/roles and the client ids in Keycloak's resource_access do.
+const StrictJson* find_claim(const StrictJson& object, const std::string& path) {
+  if (const auto whole = object.find(path); whole != object.end()) return &*whole;
+  for (std::size_t dot = path.find('.'); dot != std::string::npos; dot = path.find('.', dot + 1)) {
+    const auto outer = object.find(path.substr(0, dot));
+    if (outer == object.end()) continue;
+    if (const StrictJson* inner = find_claim(*outer, path.substr(dot + 1))) return inner;
+  }
+  return nullptr;
+}
+
+Result<std::vector<std::string>> claimed_roles(const StrictJson& claims, const std::string& claim) {
+  if (const StrictJson* roles = find_claim(claims, claim))
+    return parse_role_list(*roles, kJwtRolesMax, kJwtRoleNameSizeMax);
+  // Entra ID replaces a long list with a link (OpenID Connect Core 5.6.2). Roles can deny access.
+  if (find_claim(claims, "_claim_names." + claim) != nullptr)
+    return failure("was left out by the provider, probably because the user has too many groups");
+  return std::vector<std::string>();
+}
+
 Result<std::string> user_of(const StrictJson& claims, const std::string& claim) {
-  const std::string* user = text_member(claims, claim.c_str());
+  const StrictJson* value = find_claim(claims, claim);
+  const std::string* user = value == nullptr ? nullptr : value->get_ptr<const std::string*>();
   if (user == nullptr || user->empty() || !is_mqtt_utf8(*user))
     return failure("the token's claim auth.jwt_user_claim is missing or not a user name");
   return *user;
@@ -153,9 +175,8 @@ Result<JwtClaims> verify_jwt(std::string_view token, const JwtKeys& keys, const 
   auto user = user_of(*claims, policy.user_claim);
   if (!user) return tl::unexpected(std::move(user.error()));
   JwtClaims known{std::move(*user), *expires_at, {}, *signer};
-  if (const auto roles = claims->find(policy.roles_claim);
-      !policy.roles_claim.empty() && roles != claims->end()) {
-    auto names = parse_role_list(*roles);
+  if (!policy.roles_claim.empty()) {
+    auto names = claimed_roles(*claims, policy.roles_claim);
     if (!names) return failure("the token's claim auth.jwt_roles_claim " + names.error().text);
     known.roles = std::move(*names);
   }

@@ -32,7 +32,10 @@ struct JwtClaims {
   std::uint64_t signer = 0;          // The fingerprint of the key that signed the token.
 };
 
-constexpr std::size_t kJwtSizeMax = 8'192;  // Bytes.
+// Entra ID lists up to 200 groups in a token, and Keycloak names a group by its whole path.
+constexpr std::size_t kJwtSizeMax = 32'768;  // Bytes.
+constexpr std::size_t kJwtRolesMax = 512;
+constexpr std::size_t kJwtRoleNameSizeMax = 256;  // Bytes.
 
 // Returns whether a password looks like a token: three base64url parts, with a header that begins
 // like a JSON object. This check is cheap and does not validate the token.

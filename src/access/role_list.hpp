@@ -16,6 +16,8 @@ constexpr std::size_t kRoleNameSizeMax = 64;  // Bytes.
 
 // Returns the distinct names in an array of strings, or in one string. The error is a clause to
 // append to the name of the value.
-Result<std::vector<std::string>> parse_role_list(const StrictJson& value);
+Result<std::vector<std::string>> parse_role_list(const StrictJson& value,
+                                                 std::size_t count_max = kRolesMax,
+                                                 std::size_t name_size_max = kRoleNameSizeMax);
 
 }  // namespace tandemq

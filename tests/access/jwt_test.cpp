@@ -163,9 +163,9 @@ TEST_CASE("a token that is not valid is refused") {
   CHECK(verdict("?" + good, keys) == "the token's header is not base64url");
   CHECK(verdict(good + "=", keys) == "the token's signature is not base64url");
   const std::string large =
-      R"({"sub":"ann","exp":1700000100,"x":")" + std::string(6'200, 'x') + "\"}";
-  CHECK(verdict_on(large.substr(0, 40) + std::string(5'900, 'x') + "\"}") == kGood);
-  CHECK(verdict_on(large) == "the token is larger than 8192 bytes");
+      R"({"sub":"ann","exp":1700000100,"x":")" + std::string(24'600, 'x') + "\"}";
+  CHECK(verdict_on(large.substr(0, 40) + std::string(24'300, 'x') + "\"}") == kGood);
+  CHECK(verdict_on(large) == "the token is larger than 32768 bytes");
 }
 
 TEST_CASE("a token is good between nbf and exp, with the leeway on both sides") {
@@ -270,6 +270,23 @@ TEST_CASE("the roles of a token are those of auth.jwt_roles_claim, and a bad lis
   CHECK(roles_of(R"(,"roles":[1])")
             .front()
             .starts_with("the token's claim auth.jwt_roles_claim is not a list of role names"));
+  CHECK(roles_of(R"(,"_claim_names":{"roles":"src1"})").at(0).ends_with("too many groups"));
+  std::string groups = R"(,"roles":["first")";
+  for (int i = 1; i < 200; ++i) groups += ",\"" + std::string(70, 'g') + std::to_string(i) + "\"";
+  CHECK(roles_of(groups + "]").size() == 200);
+
+  // Each dot is either a part of a name or a step into an object.
+  policy.roles_claim = "a.a.a.a";
+  for (unsigned steps = 0; steps < 8; ++steps) {
+    std::string opening = ",\"a";
+    std::string closing = R"(":["found"])";
+    for (const unsigned dot : {1U, 2U, 4U}) {
+      opening += (steps & dot) != 0 ? R"(":{"a)" : ".a";
+      if ((steps & dot) != 0) closing += '}';
+    }
+    CHECK(roles_of(opening + closing) == Roles{"found"});
+  }
+  CHECK(roles_of(R"(,"a":["a"],"a.a":{"a":7})").empty());
   policy.roles_claim.clear();
   CHECK(roles_of(R"(,"roles":[1])").empty());
 }

@@ -123,7 +123,8 @@ constexpr ConfigOption kNodeOptions[] = {
     {"auth.jwt_roles_claim", [](Config& c) -> ConfigField { return &c.auth.jwt_roles_claim; },
      any(), kLive,
      "The claim that lists the client's roles, as defined in auth.acl_file. The client has these "
-     "roles for as long as it is connected. If empty, tokens grant no roles."},
+     "roles for as long as it is connected. Dots name a nested claim, as in realm_access.roles. If "
+     "empty, tokens grant no roles."},
 
     {"auth.max_failures", [](Config& c) -> ConfigField { return &c.auth.max_failures; },
      number(0, 1'000), kLive,
