@@ -96,7 +96,7 @@ LINK_FLAGS := $(FLAVOUR_FLAGS) -pthread -Wl,--as-needed,-z,now $(if $(SANITIZED)
 
 # P is the directory of the linked programs. LINK=static links the same objects for the packages.
 # Those programs need only libraries that every system ships: glibc 2.34, OpenSSL 3 and libsystemd.
-# libcurl is not linked in either mode: see src/alert/alert_delivery.hpp.
+# libcurl is not linked in either mode: see src/outbound/curl_transfer.hpp.
 ifeq ($(LINK),shared)
   P := $(B)
   LIBS := $(call link_flags,$(LIBRARIES))

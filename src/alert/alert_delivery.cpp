@@ -9,100 +9,17 @@
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "base/version.hpp"
+#include "outbound/curl_transfer.hpp"
 
-#include <array>
 #include <cstddef>
-#include <mutex>
 #include <optional>
 #include <string_view>
-#include <type_traits>
 #include <vector>
-
-#include <curl/curl.h>
-#include <dlfcn.h>
 
 namespace tandemq {
 namespace {
 
 constexpr std::size_t kServerReplyMax = 160;  // Bytes.
-
-struct CurlLibrary {
-  decltype(&curl_global_init) global_init = nullptr;
-  decltype(&curl_easy_init) easy_init = nullptr;
-  decltype(&curl_easy_setopt) easy_setopt = nullptr;
-  decltype(&curl_easy_perform) easy_perform = nullptr;
-  decltype(&curl_easy_getinfo) easy_getinfo = nullptr;
-  decltype(&curl_easy_strerror) easy_strerror = nullptr;
-  decltype(&curl_easy_cleanup) easy_cleanup = nullptr;
-};
-
-// Tries again after a failure, so that installing the library needs no restart.
-Result<CurlLibrary> load_curl() {
-  static std::mutex mutex;
-  static std::optional<CurlLibrary> loaded;
-  const std::lock_guard lock(mutex);
-  if (loaded) return *loaded;
-  void* const library = ::dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
-  if (library == nullptr) return failure("libcurl must be installed: {}", ::dlerror());
-  const auto find = [library](auto& function, const char* name) {
-    function =
-        reinterpret_cast<std::remove_reference_t<decltype(function)>>(::dlsym(library, name));
-    return function != nullptr;
-  };
-  CurlLibrary curl;
-  const bool is_complete =
-      find(curl.global_init, "curl_global_init") && find(curl.easy_init, "curl_easy_init") &&
-      find(curl.easy_setopt, "curl_easy_setopt") && find(curl.easy_perform, "curl_easy_perform") &&
-      find(curl.easy_getinfo, "curl_easy_getinfo") &&
-      find(curl.easy_strerror, "curl_easy_strerror") &&
-      find(curl.easy_cleanup, "curl_easy_cleanup");
-  if (!is_complete || curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
-    return failure("libcurl cannot be initialized");
-  return *(loaded = curl);
-}
-
-// One connection. The texts and lists that are passed to set() must outlive it.
-class CurlTransfer {
- public:
-  CurlTransfer(const CurlLibrary& curl, const AlertConfig& config, const std::string& url)
-      : curl_(curl), handle_(curl.easy_init()) {
-    set(CURLOPT_URL, url.c_str());
-    set(CURLOPT_ERRORBUFFER, error_.data());
-    set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_TIMEOUT_MS, long{kAlertTimeout.count()});
-    set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
-    set(
-        CURLOPT_WRITEFUNCTION, +[](char*, std::size_t, std::size_t size, void*) { return size; });
-    if (!config.ca.empty()) set(CURLOPT_CAINFO, config.ca.c_str());
-  }
-  ~CurlTransfer() { curl_.easy_cleanup(handle_); }
-  CurlTransfer(const CurlTransfer&) = delete;
-  CurlTransfer& operator=(const CurlTransfer&) = delete;
-
-  // Sets an option. If that fails, perform() fails too, so that no safeguard is skipped.
-  template <class Value>
-  void set(CURLoption option, Value value) {
-    if (code_ == CURLE_OK) code_ = curl_.easy_setopt(handle_, option, value);
-  }
-
-  // Runs the transfer, and returns the last status code of the server.
-  Result<long> perform() {
-    if (code_ == CURLE_OK) code_ = curl_.easy_perform(handle_);
-    long status = 0;
-    if (code_ == CURLE_OK) code_ = curl_.easy_getinfo(handle_, CURLINFO_RESPONSE_CODE, &status);
-    if (code_ == CURLE_OK) return status;
-    // The detailed text about a malformed URL may quote it.
-    const bool has_detail = error_.front() != '\0' && code_ != CURLE_URL_MALFORMAT;
-    return failure(sanitize(has_detail ? error_.data() : curl_.easy_strerror(code_)));
-  }
-  [[nodiscard]] CURLcode code() const { return code_; }
-
- private:
-  const CurlLibrary& curl_;
-  CURL* const handle_;
-  CURLcode code_ = CURLE_OK;
-  std::array<char, CURL_ERROR_SIZE> error_{};
-};
 
 // Returns a linked list that points into `texts`.
 std::vector<curl_slist> curl_list(std::vector<std::string>& texts) {
@@ -119,7 +36,7 @@ AlertOutcome call_url(const CurlLibrary& curl, const AlertConfig& config, const 
   const std::string agent = fmt::format("tandemq/{}", kVersion);
   request.headers.emplace_back("Expect:");
   std::vector<curl_slist> headers = curl_list(request.headers);
-  CurlTransfer transfer(curl, config, url);
+  CurlTransfer transfer(curl, url, config.ca, kAlertTimeout);
   transfer.set(CURLOPT_USERAGENT, agent.c_str());
   if (is_loopback(parse_web_url(url).value_or(AlertServer()).address.host))
     transfer.set(CURLOPT_PROXY, "");
@@ -161,7 +78,7 @@ AlertOutcome send_mail(const CurlLibrary& curl, const AlertConfig& config,
   std::string_view unsent = text;
   std::string refusal;
 
-  CurlTransfer transfer(curl, config, url);
+  CurlTransfer transfer(curl, url, config.ca, kAlertTimeout);
   transfer.set(CURLOPT_PROXY, "");
   transfer.set(CURLOPT_USE_SSL,
                long{requires_tls(config, *server) ? CURLUSESSL_ALL : CURLUSESSL_NONE});

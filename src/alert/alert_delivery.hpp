@@ -1,9 +1,5 @@
 // alert_delivery: makes one attempt to deliver a message, with the system's libcurl.
 //
-// The library is loaded at the first attempt instead of being linked. Debian's has symbol versions
-// that RHEL's lacks, so one program could not be linked against both. It also loads two dozen other
-// libraries, for which a broker without alerts need not pay.
-//
 // The function blocks, and is for any thread but the core's.
 #pragma once
 

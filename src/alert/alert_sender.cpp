@@ -2,12 +2,11 @@
 
 #include "base/ip_address.hpp"
 #include "os/thread_name.hpp"
+#include "outbound/curl_transfer.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
-#include <cstdio>
-#include <cstdlib>
 #include <deque>
 #include <mutex>
 #include <optional>
@@ -24,15 +23,6 @@ std::string server_of(AlertChannel channel, const AlertConfig& config) {
           ? parse_smtp_url(config.smtp)
           : parse_web_url(channel == AlertChannel::webhook ? config.webhook : config.heartbeat_url);
   return server ? format_host_port(server->address.host, server->address.port) : std::string();
-}
-
-// Exit handlers run in the reverse order of their registration, so this one is the first.
-void skip_exit_handlers() {
-  const auto exit_now = [](int status, void*) {
-    std::fflush(nullptr);
-    std::_Exit(status);
-  };
-  static_cast<void>(::on_exit(exit_now, nullptr));
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ constexpr std::array kLibraries = {
     Library{"rocksdb/", "src/store/rocks_store"},
     Library{"sqlite3", "src/os/sqlite"},
     Library{"librdkafka/", "src/sink/kafka/rdkafka_"},
-    Library{"curl/", "src/alert/alert_delivery"},
+    Library{"curl/", "src/outbound/curl_transfer"},
     Library{"fmt/core.h", "src/base/fmt"},
     Library{"spdlog/", "src/node/log_output"},
     Library{"doctest/", "tests/"},
