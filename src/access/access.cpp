@@ -97,6 +97,7 @@ CheckResult PasswordCheck::verify_token(const Token& token) const {
   auto claims = verify_jwt(password_, token.rules->keys, token.rules->policy, token.now);
   result.is_guess = !claims && claims.error().cause == Error::Cause::credentials;
   if (!claims) {
+    result.lacks_key = claims.error().cause == Error::Cause::missing;
     result.reason = std::move(claims.error().text);
   } else if (!token.user_name.empty() && token.user_name != claims->user) {
     result.reason = "the user name does not match the token";

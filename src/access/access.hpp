@@ -103,7 +103,8 @@ struct CheckResult {
   bool unavailable = false;  // Whether the check itself failed: no HTTP response, or no memory.
   Credential credential = Credential::service;  // The basis of a granted login.
   std::vector<std::string> roles{};             // The ACL roles that a granted login supplies.
-  bool is_guess = true;  // Whether a refusal counts towards auth.max_failures.
+  bool is_guess = true;    // Whether a refusal counts towards auth.max_failures.
+  bool lacks_key = false;  // Whether a token was refused because no key has its kid.
 };
 
 inline constexpr const char* kWrongPassword = "user name or password is wrong";

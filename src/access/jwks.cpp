@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 namespace tandemq {
@@ -134,6 +135,34 @@ Result<JwtKeys> parse_jwt_keys(std::string_view text) {
   if (keys->size() > kJwtKeysMax)
     return failure("it holds {} keys, but the limit is {}.", keys->size(), kJwtKeysMax);
   return keys;
+}
+
+Result<PublishedKeys> parse_published_keys(std::string_view text) {
+  const auto set = parse_strict_object(text);
+  if (!set) return tl::unexpected(set.error());
+  const auto list = set->find("keys");
+  if (list == set->end() || !list->is_array()) return failure("it has no array of keys");
+  PublishedKeys published;
+  std::set<std::string> sorted;
+  for (const StrictJson& jwk : *list) {
+    const std::size_t before = published.keys.size();
+    if (jwk.contains("k") || jwk.contains("d")) {
+      published.fault = "a key is skipped: its secret is published";
+    } else if (const auto added = add_jwk(jwk, published.keys); !added) {
+      published.fault = "a key is skipped: " + added.error().text;
+    }
+    if (published.keys.size() == before) continue;
+    if (before == kJwtKeysMax) return failure("it has more than {} keys", kJwtKeysMax);
+    StrictJson kept;
+    for (const char* member : {"kid", "kty", "crv", "n", "e", "x", "y"})
+      if (const std::string* value = text_member(jwk, member)) kept[member] = *value;
+    sorted.insert(kept.dump());
+  }
+  if (sorted.empty())
+    return failure("it has no key for RS256, ES256 or EdDSA{}{}",
+                   published.fault.empty() ? "" : "; ", published.fault);
+  published.text = R"({"keys":[)" + join(sorted, ",") + "]}";
+  return published;
 }
 
 }  // namespace tandemq

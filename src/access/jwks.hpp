@@ -29,4 +29,14 @@ constexpr std::size_t kJwtKeysMax = 64;
 // Errors never quote text that could be a secret.
 Result<JwtKeys> parse_jwt_keys(std::string_view text);
 
+struct PublishedKeys {
+  JwtKeys keys;
+  std::string text;   // A JWK Set of these keys, which does not depend on their order or metadata.
+  std::string fault;  // The reason why an invalid key was skipped, or empty.
+};
+
+// Parses the JWK Set of an identity provider. Skips secrets and private keys, which anybody could
+// have read, and invalid keys (RFC 7517 section 5). Fails if no key or too many keys remain.
+Result<PublishedKeys> parse_published_keys(std::string_view text);
+
 }  // namespace tandemq

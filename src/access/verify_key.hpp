@@ -58,8 +58,8 @@ class VerifyKey {
 
   SignatureAlgorithm algorithm_ = SignatureAlgorithm::hs256;
   std::uint64_t fingerprint_ = 0;
-  std::string secret_;  // The secret, for HS256.
-  Handle key_;          // The public key, for the other algorithms.
+  std::string secret_;                // The secret, for HS256.
+  std::shared_ptr<evp_pkey_st> key_;  // The public key, for the other algorithms.
 };
 
 // Returns whether the text is a public key without its PEM header and footer, as some web consoles

@@ -132,7 +132,7 @@ class Checker {
       warning(fmt::format("auth.anonymous = true: any client that reaches '{}' can connect",
                           open->url));
     check_tokens();
-    if (!auth.jwt_keys.empty() || !auth.http_url.empty()) return;
+    if (auth.accepts_tokens() || !auth.http_url.empty()) return;
     const auto is_closed = [&](const ListenerConfig& listener) {
       const AuthConfig own = auth_of(config_, listener);
       const bool allows_anonymous =
@@ -149,13 +149,35 @@ class Checker {
         anonymous, all ? "" : fmt::format(" to '{}'", closed->url)));
   }
 
+  void check_provider() {
+    const AuthConfig& auth = config_.auth;
+    const bool discovers = auth.jwt_keys_url.empty();
+    const std::string& url = discovers ? auth.jwt_issuer : auth.jwt_keys_url;
+    const std::string setting =
+        fmt::format("{} = '{}'", discovers ? "auth.jwt_issuer" : "auth.jwt_keys_url", url);
+    if (auth.jwt_audience.empty())
+      error(setting +
+            " needs auth.jwt_audience, or the token of any application would log in: set the "
+            "audience first");
+    const auto server = parse_web_url(url);
+    if (!server) error(setting + " is not a URL: use https://HOST/PATH");
+    if (server && !server->tls && !is_loopback(server->address.host))
+      warning(setting + " lets anybody on the network replace the token keys: use https://");
+  }
+
   void check_tokens() {
     const AuthConfig& auth = config_.auth;
     if (auth.jwt_user_claim.empty())
       error("auth.jwt_user_claim is empty: set the name of a claim, such as sub");
-    if (auth.jwt_keys.empty() && !(auth.jwt_issuer.empty() && auth.jwt_audience.empty()))
-      warning("auth.jwt_issuer and auth.jwt_audience are not used without auth.jwt_keys");
-    if (auth.jwt_keys.empty() && !auth.jwt_roles_claim.empty())
+    if (auth.names_provider()) check_provider();
+    if (!auth.jwt_keys.empty() && !auth.jwt_keys_url.empty())
+      warning("auth.jwt_keys_url is not used, because auth.jwt_keys is set");
+    const bool lacks_keys = auth.jwt_keys.empty() && !auth.names_provider();
+    if (lacks_keys && !(auth.jwt_issuer.empty() && auth.jwt_audience.empty()))
+      warning(
+          "auth.jwt_issuer and auth.jwt_audience are not used without auth.jwt_keys, "
+          "auth.jwt_keys_url or an issuer that is a URL");
+    if (lacks_keys && !auth.jwt_roles_claim.empty())
       warning("auth.jwt_roles_claim is not used without auth.jwt_keys");
     if (auth.acl_file.empty() && !auth.jwt_roles_claim.empty())
       warning(

@@ -24,7 +24,7 @@ bool is_unconfigured(const Config& config, const Arguments& arguments) {
            listener.auth.password_file;
   };
   return arguments.users.empty() && config.users_file.empty() && auth.password_file.empty() &&
-         auth.jwt_keys.empty() && auth.http_url.empty() && auth.anonymous == "loopback" &&
+         !auth.accepts_tokens() && auth.http_url.empty() && auth.anonymous == "loopback" &&
          std::ranges::none_of(config.listeners, has_own_logins) && !has_remote_node(config) &&
          config.witness.listen.empty() && is_missing(config.data_dir + "/store");
 }

@@ -30,6 +30,7 @@ enum class ConfigNote : char {
   removed_users = 'r',  // The users whose wills and empty sessions have yet to be discarded.
   deleted_users = 'd',  // The same for users who also lose their sessions with messages.
   kept_users = 'k',     // The removed users who still have sessions.
+  provider_keys = 'j',  // The keys of the identity provider; see node/provider_keys.hpp.
 };
 std::string config_note_key(ConfigNote note);
 bool is_config_note(std::string_view key);

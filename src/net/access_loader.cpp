@@ -116,10 +116,9 @@ Result<std::shared_ptr<const Access>> load_access(const Config& node_config,
   auto passwords = loader.passwords("auth.password_file", config.password_file);
   if (!passwords) return tl::unexpected(std::move(passwords.error()));
   policy.passwords = std::move(*passwords);
-  if (!config.jwt_keys.empty()) {
-    auto keys = contents.read(config.jwt_keys).and_then([](const std::string& text) {
-      return parse_jwt_keys(text);
-    });
+  if (config.accepts_tokens()) {
+    Result<JwtKeys> keys = JwtKeys();  // ProviderKeys adds the keys of an identity provider.
+    if (!config.jwt_keys.empty()) keys = contents.read(config.jwt_keys).and_then(parse_jwt_keys);
     if (!keys) return in_file("auth.jwt_keys", config.jwt_keys, std::move(keys.error()));
     policy.tokens = std::make_shared<const TokenRules>(
         TokenRules{std::move(*keys), JwtPolicy{.issuer = config.jwt_issuer,

@@ -264,6 +264,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
     problem_log_.watch_standby(problems, pair, now);
   }
   note_invalid_bridges(context, now);
+  if (stop_at_.is_never() && !switches_over()) provider_keys_.poll(primary, now);
   problem_log_.poll(context, runner_.timings(), now);
   record_problems(problems, now);
   check_alerts(problems, now);
@@ -272,6 +273,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
 }
 
 void Node::check_as_standby() {
+  provider_keys_.load();
   Problems& problems = data_.notes.problems;
   const Instant now = clock_.now();
   if (disk_guard_.is_low()) {
@@ -397,12 +399,13 @@ std::vector<std::string> Node::apply_new_config(Primary* primary, bool only_user
   server_->set_limits();
   alerts_.configure(config_);
   memory_guard_.set_max(config_.memory.max_bytes);
-  if (primary != nullptr && only_users) primary->broker().replace_users(settings_.access);
+  if (primary != nullptr && only_users) primary->broker().replace_users(provider_keys_.access());
   if (primary != nullptr && !only_users)
-    primary->broker().reload(with_clients_max(config_), settings_.access, clock_.now(),
+    primary->broker().reload(with_clients_max(config_), provider_keys_.access(), clock_.now(),
                              primary->effects());
   admin_->set_certificate();
   expiries_.read_soon();
+  provider_keys_.fetch_soon();
   return server_->set_certificates();
 }
 

@@ -33,6 +33,7 @@
 #include "node/machine_watch.hpp"
 #include "node/outage_service.hpp"
 #include "node/problem_log.hpp"
+#include "node/provider_keys.hpp"
 #include "node/standby_sinks.hpp"
 #include "node/supervisor.hpp"
 #include "pair/node_settings.hpp"
@@ -198,6 +199,7 @@ class Node {
   ProblemHistory& problem_history_;
   MachineWatch machine_watch_{config_};
   ExpiryWatch expiries_{config_};
+  ProviderKeys provider_keys_{settings_, data_.state->config(), *log_};
   StandbySinks standby_sinks_;
   Supervisor supervisor_;
   asio::signal_set signals_;

@@ -152,8 +152,8 @@ Result<void> Node::lead() {
   const Term term = begun->term;
 
   const Instant now = clock_.now();
-  primary_ = std::make_unique<Primary>(*data_.state, with_clients_max(config_), settings_.access,
-                                       term, begun->end, begun->tables_at);
+  primary_ = std::make_unique<Primary>(*data_.state, with_clients_max(config_),
+                                       provider_keys_.access(), term, begun->end, begun->tables_at);
   feed_ = std::make_unique<Feed>(*data_.state, config_.replication, term, begun->end,
                                  commits_without_sync(config_), incarnation_);
   feed_->set_recent_bytes(primary_->buffers().recent_log_bytes);

@@ -33,7 +33,7 @@ Result<std::string> choose_user_item(const Config& config, std::string_view want
 std::vector<std::string> first_user_notes(const Config& config) {
   const AuthConfig& auth = config.auth;
   std::vector<std::string> notes;
-  if (auth.anonymous != "false" && auth.jwt_keys.empty() && auth.http_url.empty())
+  if (auth.anonymous != "false" && !auth.accepts_tokens() && auth.http_url.empty())
     notes.emplace_back(
         "the broker had no users, and treated all clients as anonymous; from now on, a client that "
         "sends a user name needs the right password");

@@ -122,3 +122,28 @@ TEST_CASE("a file that is no file of keys says so") {
   for (std::size_t i = 0; i < kJwtKeysMax; ++i) many += "," + secret_jwk();
   CHECK(error_of(many + "]}").find("the limit is 64") != std::string::npos);
 }
+
+TEST_CASE("a provider's key set yields only valid public keys, in a form that ignores order") {
+  const std::string first = Signer::rsa().jwk(R"("kid":"a",)");
+  const std::string second = Signer::curve("P-256").jwk(R"("kid":"b",)");
+  const auto parse_list = [](const std::string& list) {
+    return parse_published_keys(R"({"keys":[)" + list + "]}");
+  };
+  const PublishedKeys both = parse_list(first + "," + second).value();
+  CHECK(both.fault.empty());
+  CHECK(parse_published_keys(both.text).value().keys.size() == 2);
+  const std::vector<std::string> unusable = {secret_jwk(), "7", R"({"kty":"RSA"})",
+                                             Signer::ed25519().jwk(R"("d":"AA",)")};
+  for (const std::string& jwk : unusable) {
+    CHECK_FALSE(parse_list(jwk).has_value());
+    std::string list = second;
+    const PublishedKeys mixed =
+        parse_list(list.append(",").append(jwk).append(",").append(first)).value();
+    CHECK(mixed.text == both.text);
+    CHECK_FALSE(mixed.fault.empty());
+  }
+  std::string many = second;
+  for (std::size_t i = 0; i < kJwtKeysMax; ++i) many += "," + second;
+  CHECK_FALSE(parse_list(many).has_value());
+  CHECK_FALSE(parse_published_keys(kSecret).has_value());
+}

@@ -123,6 +123,22 @@ TEST_CASE(
   CHECK(report(config).starts_with("error: auth.jwt_user_claim is empty"));
 }
 
+TEST_CASE("the keys of a provider need an audience and a URL") {
+  for (const auto setting : {&AuthConfig::jwt_issuer, &AuthConfig::jwt_keys_url}) {
+    Config config = config_with({"mqtt://localhost"});
+    config.auth.*setting = "https://id.example/";
+    CHECK(report(config).starts_with("error: "));
+    CHECK(report(config).find("needs auth.jwt_audience") != std::string::npos);
+    CHECK_FALSE(config.auth.accepts_tokens());
+    config.auth.jwt_audience = "broker";
+    CHECK(report(config).empty());
+    config.auth.*setting = "http://id.example/";
+    CHECK(report(config).starts_with("warning: "));
+    config.auth.*setting = "https://id example/";
+    CHECK(report(config).find("is not a URL") != std::string::npos);
+  }
+}
+
 TEST_CASE("a listener that asks for certificates is neither open to all nor closed to all") {
   const std::string tls = "mqtts://0.0.0.0?cert=c&key=k";
   const std::string asks = tls + "&ca=a&client_cert=required";

@@ -66,6 +66,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   } else {
     ENSURE(own_keys.error().text.ends_with('.'), "an error is a sentence");
   }
+  if (const auto published = parse_published_keys(text)) {
+    const auto stored = parse_published_keys(published->text);
+    ENSURE(stored && stored->text == published->text, "stored keys can be read again");
+  }
   const auto decoded = decode_base64url(header);
   ENSURE(!decoded || encode_base64url(*decoded) == header, "base64url has one form");
   return 0;

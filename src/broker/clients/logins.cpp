@@ -174,7 +174,7 @@ void refuse_busy(Step& step, Connection& connection) {
 
 // Holds a login that cannot be checked now, and sets the timer of its next attempt. Returns false
 // if the login has to be refused instead: its time is over, there is no room, or its client
-// retries.
+// retries. An empty `cause` reports no problem.
 bool hold_login(Step& step, Connection& connection, ReasonCode reason, std::string_view cause) {
   if (always_retries(connection)) return false;
   const Milliseconds waited = step.now - connection.waits_since;
@@ -184,7 +184,9 @@ bool hold_login(Step& step, Connection& connection, ReasonCode reason, std::stri
                                     network_of(connection.origin->address), false))
     return false;
   // Reported now, because the client may give up before the last attempt.
-  note_refusal(step, connection, reason, std::string(cause) + "; the broker tries its login again");
+  if (!cause.empty())
+    note_refusal(step, connection, reason,
+                 std::string(cause) + "; the broker tries its login again");
   step.context.deadlines.timers.set(retry_at, {Due::Kind::login, number(connection.id), {}});
   return true;
 }
@@ -318,10 +320,23 @@ void refuse_after(Step& step, Connection& connection, Milliseconds pause,
                                     {Due::Kind::refusal, number(connection.id), cause});
 }
 
+// Leaves a token with an unknown kid undecided until the keys are newer than its login.
+void await_provider(Step& step, const Connection& connection, CheckResult& result) {
+  Logins& logins = step.context.logins;
+  if (!step.context.policy.config.auth.fetches_keys() ||
+      logins.keys_fetched_at > connection.waits_since)
+    return;
+  logins.key_missed_at = std::max(logins.key_missed_at, connection.waits_since);
+  result.unavailable = true;
+  result.reason += ", and the provider's current keys have not arrived";
+}
+
 void respond_after_check(Step& step, Connection& connection, CheckResult&& result,
                          Milliseconds pause) {
   if (result.unavailable) {
-    if (!hold_login(step, connection, ReasonCode::server_unavailable, result.reason))
+    // Waiting for a new key is normal, and a provider that fails is a problem of its own.
+    const std::string cause = result.lacks_key ? "" : result.reason;
+    if (!hold_login(step, connection, ReasonCode::server_unavailable, cause))
       refuse(step, connection, ReasonCode::server_unavailable, result.reason, Refusal::temporary);
     return;
   }
@@ -350,6 +365,8 @@ void login_checked(Step& step, PasswordChecked&& checked) {
   if (!check) check = logins.remote.take(checked.connection);
   if (!check) return;
   Connection* connection = waiting_connection(step, checked.connection);
+  if (connection != nullptr && checked.result.lacks_key)
+    await_provider(step, *connection, checked.result);
   const Milliseconds pause = record_check_result(step, *check, checked.result, connection);
   // After a reload the result may be wrong by now.
   if (connection != nullptr && check->access != step.context.policy.access) {

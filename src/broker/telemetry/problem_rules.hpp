@@ -74,6 +74,7 @@ enum class ProblemKind : std::uint8_t {
   invalid_bridge,       // The same.
   invalid_data,         // A topic or a client id.
   shared_client_id,
+  token_keys,  // Always "provider": the identity provider whose keys cannot be fetched.
   // An address whose clients are throttled because of another client's wrong passwords.
   login_throttled,
   login_failed,

@@ -74,7 +74,7 @@ std::string line_of(std::string_view key, const std::string& value) {
 std::string missing_settings(const Config& config, const std::string& address) {
   std::string text = missing_listeners(config, address);
   const AuthConfig& auth = config.auth;
-  if (auth.password_file.empty() && auth.jwt_keys.empty() && auth.http_url.empty())
+  if (auth.password_file.empty() && !auth.accepts_tokens() && auth.http_url.empty())
     text += line_of("auth.password_file", kPairUsers);
   if (auth.acl_file.empty()) text += line_of("auth.acl_file", kPairRules);
   return text;

@@ -108,10 +108,15 @@ constexpr ConfigOption kNodeOptions[] = {
     {"auth.jwt_keys", [](Config& c) -> ConfigField { return &c.auth.jwt_keys; }, any(), kLive,
      "The file of keys that verify JSON Web Tokens: a JWK Set, PEM public keys, or one line with a "
      "secret of at least 32 bytes. Clients send the token as their password (docs/guides/jwt.md). "
-     "SIGHUP "
-     "rereads the file. If empty, tokens are not accepted."},
+     "SIGHUP rereads the file. If empty, the keys come from auth.jwt_keys_url or auth.jwt_issuer."},
+    {"auth.jwt_keys_url", [](Config& c) -> ConfigField { return &c.auth.jwt_keys_url; }, any(),
+     kLive,
+     "The URL of the JWK Set of an identity provider that has no OpenID discovery. It requires "
+     "auth.jwt_audience, and is not used if auth.jwt_keys is set."},
     {"auth.jwt_issuer", [](Config& c) -> ConfigField { return &c.auth.jwt_issuer; }, any(), kLive,
-     "The value that a token's 'iss' claim must have. If empty, the claim is not checked."},
+     "The value that a token's 'iss' claim must have. If empty, the claim is not checked. If the "
+     "value is a URL, and auth.jwt_keys and auth.jwt_keys_url are empty, the broker finds the keys "
+     "by OpenID discovery. That requires auth.jwt_audience."},
     {"auth.jwt_audience", [](Config& c) -> ConfigField { return &c.auth.jwt_audience; }, any(),
      kLive,
      "The name that a token's 'aud' claim must contain. If empty, tokens with an 'aud' claim are "
@@ -151,8 +156,8 @@ constexpr ConfigOption kNodeOptions[] = {
      "If the service does not respond, the broker retries for up to 20 seconds and then closes the "
      "client's connection. If empty, no service is used."},
     {"auth.http_ca", [](Config& c) -> ConfigField { return &c.auth.http_ca; }, any(), kAfterRestart,
-     "A PEM file with the CA certificates that verify the server at auth.http_url. If empty, the "
-     "system's trusted CAs are used."},
+     "A PEM file with the CA certificates that verify the server at auth.http_url, and the "
+     "provider of token keys. If empty, the system's trusted CAs are used."},
     {"auth.http_timeout_ms", [](Config& c) -> ConfigField { return &c.auth.http_timeout; },
      number(100, 60'000), kAfterRestart,
      "The timeout for one request to auth.http_url, in milliseconds."},
