@@ -4,6 +4,7 @@
 #include "admin/forwarding.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
+#include "admin/http/sign_on.hpp"
 #include "admin/http/socket_group.hpp"
 #include "admin/monitoring/change_entry.hpp"
 #include "base/fmt.hpp"
@@ -29,6 +30,17 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kTokenSizeMin = 16;  // Bytes.
+
+// Returns the first line of the file that the setting `key` names, or "" if `path` is empty.
+Result<std::string> read_admin_secret(std::string_view key, const std::string& path) {
+  if (path.empty()) return std::string();
+  auto line = read_first_line(path);
+  if (!line) return failure("{} = {}", key, line.error().text);
+  if (line->size() >= kTokenSizeMin) return line;
+  return failure(
+      "{} = {}: its first line has {} bytes, expected 16 or more; 'openssl rand -hex 32' makes one",
+      key, path, line->size());
+}
 
 // Keeps the console's polling and its checks of a draft from filling the audit trail. Any thread.
 class RoutineReads {
@@ -173,16 +185,11 @@ Result<void> AdminService::open_http() {
   if (!address) return failure("admin.http = " + address.error().text);
   HttpConfig http{format_host_port(address->host, address->port)};
   http.tls = parts_.certificates.admin();
-  if (const std::string& path = config_.admin_http_token_file; !path.empty()) {
-    auto token = read_first_line(path);
-    if (!token) return failure("admin.http_token_file = " + token.error().text);
-    if (token->size() < kTokenSizeMin)
-      return failure(
-          "admin.http_token_file = {}: its first line has {} bytes, expected 16 or more; 'openssl "
-          "rand -hex 32' makes one",
-          path, token->size());
-    http.token = std::move(*token);
-  }
+  const auto token = read_admin_secret("admin.http_token_file", config_.admin_http_token_file);
+  const auto secret = read_admin_secret("admin.sso_secret_file", config_.admin_sso_secret_file);
+  if (!token || !secret) return tl::unexpected(token ? secret.error() : token.error());
+  http.token = *token;
+  sso_secret_ = *secret;
   http_server_ = std::make_unique<HttpServer>(std::move(http));
   if (auto opened = http_server_->open(); !opened) return opened;
   return console_.open(http_server_->port());
@@ -221,6 +228,14 @@ void AdminService::start_http(const CommandHandlers& handlers, const CallReport&
                                          const std::string& address) {
     return noted(check(user, password, address), address);
   };
+  if (!config_.admin_sso_proxies.empty())
+    callbacks.console.sign_on = [this](const SignOnHeaders& headers, const std::string& peer) {
+      const auto check = [=, this] { return check_sign_on(config_, sso_secret_, headers, peer); };
+      auto session = ask_console(parts_.io, check);
+      if (!session && session.error().cause == ConsoleRefusal::Cause::denied)
+        report_problem(ProblemKind::sign_on_refused, network_of(peer), 1, session.error().text);
+      return session;
+    };
   callbacks.console.set_password = std::bind_front(set_own_password, handlers);
   callbacks.report_evicted = [this](const std::string& network, std::uint64_t count) {
     report_problem(ProblemKind::http_flood, network, count);
@@ -232,10 +247,10 @@ void AdminService::start_http(const CommandHandlers& handlers, const CallReport&
   http_server_->start(std::move(callbacks));
 }
 
-void AdminService::report_problem(ProblemKind kind, const std::string& network,
-                                  std::uint64_t count) {
-  post_to_notes(parts_, [kind, network, count](ClientNotes& notes, Instant now) {
-    notes.problems.record({kind, network, {}, {}, {}, count}, now);
+void AdminService::report_problem(ProblemKind kind, const std::string& network, std::uint64_t count,
+                                  const std::string& cause) {
+  post_to_notes(parts_, [kind, network, count, cause](ClientNotes& notes, Instant now) {
+    notes.problems.record({kind, network, {}, cause, {}, count}, now);
   });
 }
 

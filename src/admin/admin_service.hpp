@@ -50,7 +50,8 @@ class AdminService {
   void start_http(const CommandHandlers& handlers, const CallReport& report);
   // Records for `tandemqctl problems` that clients from `network` have caused `count` problems of
   // this kind on admin.http. Any thread.
-  void report_problem(ProblemKind kind, const std::string& network, std::uint64_t count);
+  void report_problem(ProblemKind kind, const std::string& network, std::uint64_t count,
+                      const std::string& cause = {});
   // Adds the current values to `stats`, and returns the body of /metrics. Any thread but the
   // core's.
   std::string metrics(NodeStats stats);
@@ -59,6 +60,7 @@ class AdminService {
   AdminSocket& socket_;
   const Config& config_;
   AuditLog audit_log_;
+  std::string sso_secret_;  // The content of admin.sso_secret_file; constant after open().
   ConsoleService console_;
   std::unique_ptr<AdminStreams> streams_;
   std::optional<AdminContext> context_;        // Empty before start().

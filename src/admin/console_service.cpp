@@ -17,7 +17,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <system_error>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -59,15 +58,6 @@ ConsoleRefusal refusal_of(ConsoleLogins::Refusal refusal) {
 
 ConsoleSession session_of(const ConsolePass& pass, std::string token) {
   return {std::move(token), pass.user, pass.role, pass.ends_at_ms, pass.account != 0, pass.number};
-}
-
-// Any thread.
-template <class Question>
-std::invoke_result_t<Question> ask_console(asio::io_context& io, Question question) {
-  auto result = ask_core(io, std::move(question));
-  if (!result)
-    return tl::unexpected(ConsoleRefusal{ConsoleRefusal::Cause::no_response, result.error().text});
-  return std::move(*result);
 }
 
 std::string random_text(Entropy& entropy) {

@@ -35,6 +35,7 @@ class Checker {
   std::vector<Finding> run() {
     check_names();
     check_http();
+    check_sso();
     check_topics();
     check_listeners();
     check_logins();
@@ -80,6 +81,22 @@ class Checker {
       error(fmt::format(
           "audit.destination = '{}': expected none, stderr, journal, or a path that begins with /",
           to));
+  }
+
+  void check_sso() {
+    for (const std::string& proxy : config_.admin_sso_proxies)
+      if (const auto network = parse_ip_network(proxy); !network)
+        error("admin.sso_proxy: " + network.error().text);
+    if (!config_.admin_sso_proxies.empty() && config_.admin_sso_secret_file.empty())
+      error("admin.sso_proxy needs admin.sso_secret_file; 'openssl rand -hex 32' makes a secret");
+    for (const std::string& rule : config_.admin_sso_groups) {
+      std::string_view group = rule;
+      const std::string_view role = take_word(group);
+      const bool is_role = role == "viewer" || role == "operator" || role == "admin";
+      if (!is_role || group.empty() || group.find(',') != group.npos)
+        error("admin.sso_group = " + quote(rule) +
+              ": expected viewer, operator or admin, and a group without commas");
+    }
   }
 
   void check_topics() {

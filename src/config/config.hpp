@@ -51,6 +51,9 @@ struct Config {
   std::string admin_socket = "/run/tandemq/admin.sock";
   std::string admin_http = "127.0.0.1:9883";  // Empty if HTTP is disabled.
   std::string admin_http_token_file;          // Empty if there is no token.
+  std::vector<std::string> admin_sso_proxies;
+  std::string admin_sso_secret_file;
+  std::vector<std::string> admin_sso_groups;  // Each is "ROLE GROUP".
   std::string admin_group = "tandemq";        // The socket's group; empty for that of the process.
   std::string bridge_file;                    // Empty if there are no bridges.
   Milliseconds shutdown_delay{};              // 0: a primary does not hand over on SIGTERM.

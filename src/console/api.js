@@ -45,9 +45,10 @@ export async function request(path, body, abort) {
   try {
     return await send(path, body, abort);
   } catch (error) {
-    if (error.status === 401) {
-      const isOver = await send('session').then(() => false, (again) => again.status === 401);
-      if (isOver && session.peek()) endSession('Your session has ended. Sign in again.');
+    const sso = session.peek()?.sso;
+    if (error.status === 401 || (sso && error.status === 403)) {
+      const isOver = await send('session').then(() => false, (again) => again.status === error.status);
+      if (isOver && session.peek()) endSession(`Your session has ended. ${sso ? 'Reload the page.' : 'Sign in again.'}`);
     }
     throw error;
   }
@@ -83,7 +84,7 @@ let renewedAt = -Infinity;
 
 // Restarts the session's idle timeout. After a failure, a later input tries again.
 export function noteActivity() {
-  if (!session.peek() || performance.now() - renewedAt < RENEWAL_MS) return;
+  if (!session.peek() || session.peek().sso || performance.now() - renewedAt < RENEWAL_MS) return;
   renewedAt = performance.now();
   send('renew', {}).catch(() => {});
 }

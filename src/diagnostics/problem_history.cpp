@@ -25,9 +25,9 @@ Milliseconds time_to_find_again(ProblemKind kind) {
 
 bool records_start(const Problem& problem, const ProblemHistory::Observer& observer) {
   if (stays_on_node(problem.kind)) return problem.subject == observer.node;
-  const bool is_local = problem.kind == ProblemKind::http_flood ||
-                        problem.kind == ProblemKind::console_login ||
-                        problem.kind == ProblemKind::long_step;
+  const bool is_local =
+      problem.kind == ProblemKind::http_flood || problem.kind == ProblemKind::console_login ||
+      problem.kind == ProblemKind::sign_on_refused || problem.kind == ProblemKind::long_step;
   return !problem.is_copy && (observer.leads || is_local);
 }
 

@@ -237,10 +237,11 @@ void expire_copies(Problems& problems, Instant now) {
 
 void expire_on_standby(Problems& problems, Instant now) {
   for (const ProblemKind kind :
-       {ProblemKind::http_flood, ProblemKind::console_login, ProblemKind::port_blocked,
-        ProblemKind::vip_conflict, ProblemKind::standby_behind, ProblemKind::modes_differ,
-        ProblemKind::long_step, ProblemKind::certificate_expired, ProblemKind::certificate_expiring,
-        ProblemKind::tls_file_expired, ProblemKind::tls_file_expiring})
+       {ProblemKind::http_flood, ProblemKind::console_login, ProblemKind::sign_on_refused,
+        ProblemKind::port_blocked, ProblemKind::vip_conflict, ProblemKind::standby_behind,
+        ProblemKind::modes_differ, ProblemKind::long_step, ProblemKind::certificate_expired,
+        ProblemKind::certificate_expiring, ProblemKind::tls_file_expired,
+        ProblemKind::tls_file_expiring})
     for (const Problem& one : problems.open(kind))
       if (one.last + rule_of(kind).resolved_after <= now) problems.end(kind, one.subject);
 }

@@ -125,9 +125,11 @@ export class Pair {
       // A browser opens connections ahead of need, and a node waits only 2 s for a request.
       caller.on('error', () => {});
       this.sockets.add(caller);
+      // The node sees the caller's address, as it does at a virtual IP address.
+      const localAddress = caller.remoteAddress === '127.0.0.1' ? undefined : caller.remoteAddress;
       await new Promise((resolve) => { caller.once('readable', resolve); });
       const node = await this.serving();
-      const callee = net.connect(node?.http ?? 1, '127.0.0.1');
+      const callee = net.connect({ port: node?.http ?? 1, host: '127.0.0.1', localAddress });
       for (const [from, to] of [[caller, callee], [callee, caller]]) {
         this.sockets.add(from);
         from.on('data', (bytes) => to.write(bytes));
@@ -139,12 +141,12 @@ export class Pair {
     this.url = `http://127.0.0.1:${await listen(this.address)}/`;
   }
 
-  // Moves `url` below a path of an nginx that has only `proxy_pass`.
-  async addProxy() {
+  // Moves `url` below a path of an nginx that has only `proxy_pass` and these server directives.
+  async addProxy(directives = '') {
     const [port] = given.proxy ?? await freePorts(1);
     copyFileSync(`${ROOT}tests/console/nginx.conf`, path.join(this.directory, 'nginx.conf'));
     writeFileSync(path.join(this.directory, 'server.conf'),
-      `listen 127.0.0.1:${port}; location /mq/ { proxy_pass ${this.url}; }`);
+      `listen 127.0.0.1:${port}; ${directives} location /mq/ { proxy_pass ${this.url}; }`);
     this.proxy = spawn('nginx', ['-p', this.directory, '-c', 'nginx.conf', '-e', 'nginx.log'],
       { stdio: 'ignore', env: { PATH: `${ROOT}build/tools/bin:${process.env.PATH}` } });
     this.url = `http://127.0.0.1:${port}/mq/`;

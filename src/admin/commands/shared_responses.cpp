@@ -72,6 +72,7 @@ ConsoleSession:
   user: text The name that the audit trail shows.
   role: (viewer|operator|admin) The rights of the session.
   account: boolean Whether the session began with the password of an account.
+  sso?: boolean Whether a proxy has named the user (single sign-on).
   expires_at?: time When the session ends. An API token may have no expiry.
 PasswordChange:
   old: text The account's current password.

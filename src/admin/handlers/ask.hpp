@@ -4,6 +4,7 @@
 #pragma once
 
 #include "admin/handlers/context.hpp"
+#include "admin/http/console_callbacks.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "broker/step.hpp"
@@ -83,6 +84,15 @@ auto ask_core(asio::io_context& core, Question question, Milliseconds timeout = 
   const ReplyTo<Question> reply;
   asio::post(core, [reply, question = std::move(question)] { reply(question()); });
   return reply.wait(core, timeout);
+}
+
+// Works like ask_core() for a question whose error is a ConsoleRefusal.
+template <class Question>
+std::invoke_result_t<Question> ask_console(asio::io_context& io, Question question) {
+  auto result = ask_core(io, std::move(question));
+  if (!result)
+    return tl::unexpected(ConsoleRefusal{ConsoleRefusal::Cause::no_response, result.error().text});
+  return std::move(*result);
 }
 
 // Runs `start(reply)` on the core thread of a primary or a standby, and waits for the result that

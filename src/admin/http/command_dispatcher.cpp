@@ -21,13 +21,6 @@ constexpr const char* kLinesType = "application/x-ndjson";
 constexpr Seconds kSessionCheckInterval = 3s;
 constexpr std::size_t kMergedStreamsMax = 4;
 
-// "/v1/clients/list" is the command "clients list".
-const Command* command_at(const std::string& path) {
-  std::string name = path.substr(std::min(kCommandPath.size(), path.size()));
-  std::replace(name.begin(), name.end(), '/', ' ');
-  return find_command(name);
-}
-
 // Returns the command that an entry of POST /v1/streams names, or null.
 const Command* stream_entry_command(const Json& entry) {
   if (!entry.contains("command") || !entry.at("command").is_string()) return nullptr;
@@ -93,6 +86,12 @@ class StreamSlot {
 };
 
 }  // namespace
+
+const Command* command_at(const std::string& path) {
+  std::string name = path.substr(std::min(kCommandPath.size(), path.size()));
+  std::replace(name.begin(), name.end(), '/', ' ');
+  return find_command(name);
+}
 
 void respond_json(httplib::Response& response, int status, const Json& body) {
   response.status = status;

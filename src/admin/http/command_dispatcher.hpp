@@ -22,6 +22,8 @@
 
 namespace tandemq {
 
+// Returns the command of a path, such as "clients list" for "/v1/clients/list", or null.
+const Command* command_at(const std::string& path);
 void respond_json(httplib::Response& response, int status, const Json& body);
 
 // The permissions of a caller, apart from the role in its AdminCall. A null function allows all.

@@ -3,7 +3,9 @@
 #pragma once
 
 #include "access/console_role.hpp"
+#include "admin/http/incoming_request.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -16,13 +18,15 @@ namespace tandemq {
 
 struct ConsoleSession {
   std::string token;
-  // An account, "token:NAME", or the system user that ran `tandemqctl console`.
+  // An account, "token:NAME", "sso/NAME", or the system user that ran `tandemqctl console`.
   std::string user;
   ConsoleRole role{};
   std::int64_t ends_at_ms = 0;  // 0 for an API token that never expires.
   bool has_account = false;     // False for a login link and an API token.
   std::uint64_t number = 0;     // Identifies the session for a logout; 0 for an API token.
   std::uint64_t version = 0;    // The configuration against which the password was checked.
+  Seconds sign_on_lifetime{};   // The longest time for a live stream; 0 without single sign-on.
+  [[nodiscard]] bool is_sign_on() const { return sign_on_lifetime > 0s; }
 };
 
 struct ConsoleRefusal {
@@ -53,6 +57,8 @@ struct ConsoleCallbacks {
   std::function<SessionResult(const std::string& token, const std::string& address)> renew{};
   // The names of the session cookie. A login sets the first, and any of them is accepted.
   std::vector<std::string> cookies{"tandemq"};
+  // Runs check_sign_on(). Null if single sign-on is off.
+  std::function<SessionResult(const SignOnHeaders& headers, const std::string& address)> sign_on{};
 };
 
 }  // namespace tandemq

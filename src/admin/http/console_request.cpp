@@ -194,9 +194,17 @@ void ConsoleRequest::run_command(httplib::Response& response) {
     rights.confirm = [this](const std::string& password) {
       return confirm(password).map([](const ConsoleSession&) {});
     };
-  rights.is_still_valid = [this] {
-    const auto found = parts_.callbacks.find(session_.token, connection_.address());
-    return found || found.error().cause == ConsoleRefusal::Cause::no_response;
+  // Only a new request shows that the proxy still admits the person. A backup or change may finish.
+  const Command* const command = command_at(request_.path);
+  const bool reads = command == nullptr || command->effect < Command::Effect::changes;
+  const auto ends_at = std::chrono::steady_clock::now() + session_.sign_on_lifetime;
+  rights.is_still_valid = [this, reads, ends_at] {
+    if (session_.is_sign_on() && reads && std::chrono::steady_clock::now() > ends_at) return false;
+    const auto found = session_.is_sign_on()
+                           ? parts_.callbacks.sign_on(request_.sign_on, connection_.address())
+                           : parts_.callbacks.find(session_.token, connection_.address());
+    return found ? found->role >= session_.role
+                 : found.error().cause == ConsoleRefusal::Cause::no_response;
   };
   if (request_.path == "/v1/streams")
     return parts_.calls.respond_merged(connection_, response, own_call(""), rights);

@@ -45,8 +45,10 @@ class ConsoleRequest {
   void run_command(httplib::Response& response);
 
   // ---- console_session.cpp.
-  // Sets `session_` from the Bearer token or the cookie. Otherwise refuses, and returns false.
+  // Sets `session_` from the Bearer token, the cookie or the proxy, or refuses and returns false.
   [[nodiscard]] bool authenticate(httplib::Response& response);
+  [[nodiscard]] bool sign_on(httplib::Response& response);
+  void audit_refusal(const ConsoleRefusal& refusal) const;
   void log_in(httplib::Response& response);
   void renew(httplib::Response& response);
   void log_out(httplib::Response& response);

@@ -66,6 +66,8 @@ AdminCall ConsoleRequest::own_call(const char* command) const {
 }
 
 bool ConsoleRequest::authenticate(httplib::Response& response) {
+  const bool signs_on =
+      parts_.callbacks.sign_on && request_.bearer.empty() && !request_.sign_on.users.empty();
   std::vector<std::string> tokens;
   if (!request_.bearer.empty()) {
     tokens.push_back(request_.bearer);
@@ -73,7 +75,7 @@ bool ConsoleRequest::authenticate(httplib::Response& response) {
     for (const std::string& stem : parts_.callbacks.cookies)
       if (std::string value = request_.cookie(cookie_name(connection_, stem)); !value.empty())
         tokens.push_back(std::move(value));
-    if (!tokens.empty() && !request_.is_read_only() && !request_.has_console_header) {
+    if ((signs_on || !tokens.empty()) && !request_.is_read_only() && !request_.has_console_header) {
       refuse_console(response, 403, "A request with the cookie needs the header 'X-Tandemq: 1'.");
       return false;
     }
@@ -88,14 +90,30 @@ bool ConsoleRequest::authenticate(httplib::Response& response) {
     }
     refusal = std::move(found.error());
   }
+  if (signs_on && refusal.cause != ConsoleRefusal::Cause::no_response) return sign_on(response);
   response.set_header("WWW-Authenticate", "Bearer");
   refuse_access(response, refusal);
   return false;
 }
 
+bool ConsoleRequest::sign_on(httplib::Response& response) {
+  const auto found = parts_.callbacks.sign_on(request_.sign_on, connection_.address());
+  if (found) {
+    session_ = *found;
+    if (request_.path == "/v1/session") parts_.calls.report(own_call("login"));
+  } else if (found.error().cause == ConsoleRefusal::Cause::no_response) {
+    refuse_access(response, found.error());
+  } else {
+    refuse_console(response, 403, "Single sign-on was refused: " + found.error().text + ".");
+    audit_refusal(found.error());
+  }
+  return found.has_value();
+}
+
 void ConsoleRequest::show_session(httplib::Response& response) const {
   Json session{
       {"user", session_.user}, {"role", name(session_.role)}, {"account", session_.has_account}};
+  if (session_.is_sign_on()) session["sso"] = true;
   if (session_.ends_at_ms != 0) session["expires_at"] = session_.ends_at_ms;
   respond_json(response, 200, session);
 }
@@ -122,18 +140,22 @@ void ConsoleRequest::log_in(httplib::Response& response) {
     return parts_.calls.report(own_call("login"));
   }
   refuse_access(response, session.error());
+  audit_refusal(session.error());
+}
+
+void ConsoleRequest::audit_refusal(const ConsoleRefusal& refusal) const {
   AdminCall call;
   call.command = "login";
-  call.user = session.error().user;
+  call.user = refusal.user;
   call.console = connection_.address();
-  call.error = session.error().text;
+  call.error = refusal.text;
   call.count = parts_.limits.count_refused_login(std::chrono::steady_clock::now());
   if (call.count > 0) parts_.calls.report(std::move(call));
 }
 
 // No other request counts as activity, because a page polls even when nobody is there.
 void ConsoleRequest::renew(httplib::Response& response) {
-  if (session_.number == 0) return refuse_console(response, 409, "An API token needs no renewal.");
+  if (session_.number == 0) return refuse_console(response, 409, "Only a cookie needs a renewal.");
   auto renewed = parts_.callbacks.renew(session_.token, connection_.address());
   if (!renewed) return refuse_access(response, renewed.error());
   session_ = std::move(*renewed);
@@ -143,7 +165,7 @@ void ConsoleRequest::renew(httplib::Response& response) {
 
 void ConsoleRequest::log_out(httplib::Response& response) {
   const Result<void> ended = session_.number == 0
-                                 ? failure("An API token has no session. Revoke the token instead.")
+                                 ? failure("Revoke the API token, or sign out at the proxy.")
                                  : parts_.callbacks.log_out(session_);
   if (request_.bearer.empty()) delete_cookies(response);
   AdminCall call = own_call("logout");

@@ -17,6 +17,7 @@ void set_error(IncomingRequest& request, int status, std::string text) {
 
 void parse_request_field(std::string_view name, std::string_view value, IncomingRequest& request) {
   constexpr std::string_view kBearer = "Bearer ";
+  constexpr std::string_view kBasic = "Basic ";
   const auto is = [name](std::string_view wanted) { return equals_ignoring_case(name, wanted); };
   const auto has = [value](std::string_view part) { return value.find(part) != value.npos; };
   if (is("Host")) request.host = value;
@@ -32,6 +33,10 @@ void parse_request_field(std::string_view name, std::string_view value, Incoming
   if (is("Expect")) request.expects_continue = equals_ignoring_case(value, "100-continue");
   if (is("Authorization") && equals_ignoring_case(value.substr(0, kBearer.size()), kBearer))
     request.bearer = value.substr(kBearer.size());
+  if (is("Authorization") && equals_ignoring_case(value.substr(0, kBasic.size()), kBasic))
+    request.sign_on.basic = value.substr(kBasic.size());
+  if (is("X-Forwarded-User")) request.sign_on.users.emplace_back(value);
+  if (is("X-Forwarded-Groups")) request.sign_on.groups.emplace_back(value);
   if (is("Transfer-Encoding"))
     set_error(request, 411, "Send the body with a Content-Length, not with a Transfer-Encoding.");
   if (is("Content-Encoding") && !equals_ignoring_case(value, "identity"))

@@ -6,12 +6,20 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace tandemq {
 
 inline constexpr std::size_t kRequestHeadMax = 16U << 10U;  // Bytes.
 // Bytes. A longer body is read only after the client has been authenticated.
 inline constexpr std::size_t kSmallBodyMax = 4U << 10U;
+
+// The unverified headers of single sign-on; see sign_on.hpp.
+struct SignOnHeaders {
+  std::vector<std::string> users;   // The value of each X-Forwarded-User.
+  std::vector<std::string> groups;  // The value of each X-Forwarded-Groups: "GROUP,GROUP".
+  std::string basic;                // The base64 of "Authorization: Basic BASE64".
+};
 
 struct IncomingRequest {
   std::string method;
@@ -23,6 +31,7 @@ struct IncomingRequest {
   std::string page_origin;  // X-Tandemq-Origin, in which the console names its own origin.
   std::string fetch_site;   // The value of Sec-Fetch-Site.
   std::string if_none_match;
+  SignOnHeaders sign_on;
   std::string from;  // The login name of the person who runs tandemqctl; not verified.
   bool has_console_header = false;  // X-Tandemq: 1, which no form of another site can send.
   bool accepts_html = false;

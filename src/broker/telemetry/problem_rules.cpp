@@ -261,6 +261,9 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Tried to log in to the web console with a wrong password, or a used or expired code.",
      "Reset a password with 'tandemqctl admin set', or run 'tandemqctl console' for a new code. If "
      "the address is unknown, block it in the firewall."},
+    {Kind::sign_on_refused, "sign_on_refused", 1, 1min, 10min,
+     "Single sign-on to the web console was refused: {detail}.",
+     "Correct the proxy or the setting. If the address is unknown, block it in the firewall."},
     {Kind::server_certificate, "server_certificate", 1, 1min, 10min,
      "Does not accept the certificate of port {detail} ({other}).",
      "Install the CA certificate on the device; 'tandemqctl tls ca' prints it. 'tandemqctl doctor' "

@@ -86,6 +86,7 @@ enum class ProblemKind : std::uint8_t {
   mqtt_on_http_port,
   http_flood,  // An address whose connections to admin.http were closed to make room.
   console_login,
+  sign_on_refused,
   server_certificate,  // The client does not accept the certificate of the broker.
   client_certificate,
   unverifiable_client,  // The listener's CA or revocation list is not valid.

@@ -52,6 +52,15 @@ constexpr ConfigOption kNodeOptions[] = {
      "as 'Authorization: Bearer TOKEN'; /health/live, /health/ready and /health/primary work "
      "without it. If empty, /metrics and /status need no token if admin.http is on a loopback "
      "address, and are refused otherwise."},
+    {"admin.sso_proxy", [](Config& c) -> ConfigField { return &c.admin_sso_proxies; }, any(),
+     kAfterRestart,
+     "The address or network of a proxy that signs people in to the web console with the headers "
+     "X-Forwarded-User and X-Forwarded-Groups. If empty, single sign-on is disabled."},
+    {"admin.sso_secret_file", [](Config& c) -> ConfigField { return &c.admin_sso_secret_file; },
+     any(), kAfterRestart,
+     "A file whose first line is the proxy's HTTP Basic password, at least 16 bytes long."},
+    {"admin.sso_group", [](Config& c) -> ConfigField { return &c.admin_sso_groups; }, any(), kLive,
+     "ROLE GROUP gives the members of a single sign-on group the role viewer, operator or admin."},
     {"admin.group", [](Config& c) -> ConfigField { return &c.admin_group; }, any(), kAfterRestart,
      "The Unix group whose members may use admin.socket, in addition to its owner. The user that "
      "runs the broker must be a member. If empty, the group of the broker process is used."},

@@ -26,19 +26,20 @@ const changePassword = () => formDialog({
 });
 
 async function signOut() {
-  await logOut();
+  if (session.value.sso) location.assign('/oauth2/sign_out');
+  else await logOut();
   discardDrafts();
 }
 
 export function Account() {
   const menu = useRef(null);
-  const { user = '', role = '', account } = session.value ?? {};
+  const { user = '', role = '', account, sso } = session.value ?? {};
   const name = harmless(user);
   return html`<button class="avatar" popovertarget="account" aria-label=${`Account: ${name}`}>
       ${[...name][0]?.toUpperCase()}</button>
     <div id="account" class="popup account" popover="auto" ref=${menu}>
       <div><strong>${name}</strong><p class="muted small">${capital(role)}: ${RIGHTS[role]}</p>
-        ${!account && html`<p class="muted small">Signed in with a one-time link</p>`}</div>
+        ${!account && html`<p class="muted small">Signed in with ${sso ? 'single sign-on' : 'a one-time link'}</p>`}</div>
       <div><${Segments} label="Theme" options=${THEMES} value=${theme.value} onInput=${setTheme} /></div>
       ${account && html`<${Button} quiet icon="key" onClick=${() => { menu.current.hidePopover(); changePassword(); }}>
         Change password<//>`}
