@@ -8,6 +8,7 @@ namespace {
 constexpr char kConfigBlockMark = 'b';
 constexpr char kConfigVersionMark = 'v';
 constexpr std::size_t kConfigBlockKeySize = 1 + 32;
+constexpr std::string_view kPresenceNotePrefix = "bpresence-of-";  // Leaves 160 bits of a hash.
 constexpr std::string_view kConfigNotePrefix = "bnote-that-belongs-to-no-version";
 static_assert(kConfigNotePrefix.size() + sizeof(ConfigNote) == kConfigBlockKeySize);
 
@@ -44,7 +45,15 @@ std::string config_note_key(ConfigNote note) {
 }
 
 bool is_config_note(std::string_view key) {
-  return key.starts_with(kConfigNotePrefix);
+  return key.starts_with(kConfigNotePrefix) || is_presence_note(key);
+}
+
+std::string presence_note_key(std::string_view sha256) {
+  return std::string(kPresenceNotePrefix).append(sha256).substr(0, kConfigBlockKeySize);
+}
+
+bool is_presence_note(std::string_view key) {
+  return key.starts_with(kPresenceNotePrefix);
 }
 
 ConfigEntries::ConfigEntries(const ConfigSnapshot& snapshot) {
@@ -66,6 +75,11 @@ void ConfigEntries::apply(const ConfigPut& put) {
 
 const ConfigPut* ConfigEntries::find(std::string_view key) const {
   const auto found = entries_.find(key);
+  return found == entries_.end() ? nullptr : found->second.get();
+}
+
+const ConfigPut* ConfigEntries::next_after(std::string_view key) const {
+  const auto found = entries_.upper_bound(key);
   return found == entries_.end() ? nullptr : found->second.get();
 }
 

@@ -35,6 +35,11 @@ enum class ConfigNote : char {
 std::string config_note_key(ConfigNote note);
 bool is_config_note(std::string_view key);
 
+// Returns the key of the note that a client is connected, given the hash of its id. There is one
+// for each client (broker/clients/presence.hpp), so State keeps them apart from the configuration.
+std::string presence_note_key(std::string_view sha256);
+bool is_presence_note(std::string_view key);
+
 class ConfigEntries {
  public:
   ConfigEntries() = default;
@@ -43,6 +48,8 @@ class ConfigEntries {
   void apply(const ConfigPut& put);
 
   [[nodiscard]] const ConfigPut* find(std::string_view key) const;  // Null if there is none.
+  // Returns the first entry with a greater key, or null.
+  [[nodiscard]] const ConfigPut* next_after(std::string_view key) const;
   [[nodiscard]] ConfigSnapshot snapshot() const;
   // Returns the number of the newest version, or 0 if there is none.
   [[nodiscard]] std::uint64_t version() const;

@@ -121,6 +121,7 @@ class State {
   [[nodiscard]] const SparkplugNotes& sparkplug_notes() const { return sparkplug_notes_; }
   [[nodiscard]] const std::optional<SiteNamed>& site() const { return site_; }
   [[nodiscard]] const ConfigEntries& config() const { return config_; }
+  [[nodiscard]] const ConfigEntries& presence_notes() const { return presence_notes_; }
   // Returns the bridges by name, including removed ones.
   [[nodiscard]] const std::map<std::string, BridgeSet, std::less<>>& bridges() const {
     return bridges_;
@@ -278,6 +279,7 @@ class State {
   std::map<std::string, BridgeSet, std::less<>> bridges_;
   SparkplugNotes sparkplug_notes_;
   ConfigEntries config_;
+  ConfigEntries presence_notes_;
   std::optional<SiteNamed> site_;  // Empty until the first bridge connects.
 
   TableMarks marks_;

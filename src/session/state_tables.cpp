@@ -38,9 +38,9 @@ std::string sparkplug_fields(const State::SparkplugNotes& notes, std::string_vie
   return fields;
 }
 
-void collect_config(const ConfigEntries& entries, const std::set<std::string>& keys,
-                    TableChanges& changes) {
+void collect_config(const State& state, const std::set<std::string>& keys, TableChanges& changes) {
   for (const std::string& key : keys) {
+    const ConfigEntries& entries = is_presence_note(key) ? state.presence_notes() : state.config();
     if (const ConfigPut* const put = entries.find(key)) {
       changes.puts.push_back(sealed(Table::bridges, kConfigKey + key, put->value));
     } else {
@@ -135,7 +135,7 @@ TableChanges State::collect_changes(const Position& at, TableChanges changes) {
     write_mutation(writer, name == kSiteKey ? Mutation(*site_) : Mutation(bridges_.at(name)));
     changes.puts.push_back(sealed(Table::bridges, name, fields));
   }
-  collect_config(config_, std::exchange(marks_.config, {}), changes);
+  collect_config(*this, std::exchange(marks_.config, {}), changes);
   changes.puts.push_back(tables_meta_row({at, next_message_id_, terms_}));
   return changes;
 }
@@ -245,6 +245,7 @@ void State::mark_all() {
   for (const auto& [name, bridge] : bridges_) marks_.bridges.insert(name);
   if (site_) marks_.bridges.emplace(kSiteKey);
   for (const auto& put : config_.snapshot()) marks_.config.insert(put->key);
+  for (const auto& put : presence_notes_.snapshot()) marks_.config.insert(put->key);
 }
 
 void State::tables_written() {
@@ -431,7 +432,8 @@ Result<void> State::restore_site_block(ByteView key, Reader& fields) {
 Result<void> State::restore_bridge(ByteView key, Reader& fields) {
   if (key.starts_with(kConfigKey)) {
     if (!is_config_key(key.substr(1))) return inconsistent_fields();
-    config_.apply({std::string(key.substr(1)), std::string(fields.remaining())});
+    ConfigEntries& entries = is_presence_note(key.substr(1)) ? presence_notes_ : config_;
+    entries.apply({std::string(key.substr(1)), std::string(fields.remaining())});
     return {};
   }
   const Mutation mutation = read_mutation(fields);
