@@ -30,6 +30,7 @@ nav:
           - Small devices: guides/small-devices.md
       - Connect and secure clients:
           - Clients: guides/clients.md
+          - Client events: guides/client-events.md
           - Users: guides/users.md
           - Access rules: guides/access-rules.md
           - TLS: guides/tls.md

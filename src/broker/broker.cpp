@@ -8,6 +8,7 @@
 #include "broker/clients/expire.hpp"
 #include "broker/clients/leave.hpp"
 #include "broker/clients/logins.hpp"
+#include "broker/clients/presence.hpp"
 #include "broker/clients/resume_state.hpp"
 #include "broker/clients/trust.hpp"
 #include "broker/handle.hpp"
@@ -161,6 +162,7 @@ void Broker::start(Instant now, Effects& effects) {
   Step step(context_, now, effects);
   context_.telemetry.started_at = now;
   resume_state(step);
+  begin_presence_review(step, "broker_stopped");
   schedule_sys(step);
 }
 
@@ -289,6 +291,7 @@ void Broker::replace_users(std::shared_ptr<const Access> access) {
 void Broker::reload(const Config& config, std::shared_ptr<const Access> access, Instant now,
                     Effects& effects) {
   revoke_all_routes(context_);
+  const bool had_client_events = context_.policy.config.mqtt.client_events;
   context_.policy = BrokerPolicy(config, std::move(access));
   context_.backpressure.room_made = true;  // Blocked publishers may no longer need to wait.
   context_.logins.throttle = {};           // Logins that were wrong may be correct now.
@@ -307,6 +310,7 @@ void Broker::reload(const Config& config, std::shared_ptr<const Access> access, 
     check_bridge_claim(step, one);
   });
   seek_all_work(context_);
+  if (!had_client_events) begin_presence_review(step, "unknown");
   schedule_sys(step);
 }
 

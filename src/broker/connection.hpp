@@ -92,6 +92,8 @@ struct Connection {
   bool is_tandemq_bridge : 1 = false;    // The client is the bridge of another tandemq.
   bool sink : 1 = false;                 // The client id is that of a sink.
   bool states_window : 1 = false;        // The CONNECT has a Receive Maximum.
+  bool clean_start : 1 = false;          // The CONNECT has the Clean Start flag.
+  bool announced : 1 = false;            // The `connected` event was published.
   bool identified : 1 = false;           // The client gets the identity of each message.
   bool problem_information : 1 = false;  // The client gets Reason Strings [MQTT-3.1.2-29].
   bool sends_aliases : 1 = false;        // Topic Aliases are sent; a first use enlarges a packet.

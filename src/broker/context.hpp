@@ -13,6 +13,7 @@
 #include "broker/clients/connect_queue.hpp"
 #include "broker/clients/ending.hpp"
 #include "broker/clients/logins.hpp"
+#include "broker/clients/presence.hpp"
 #include "broker/clients/resume_state.hpp"
 #include "broker/clients/waiting_wills.hpp"
 #include "broker/connection.hpp"
@@ -64,6 +65,7 @@ struct Due {
     retained,         // A retained message may have expired.
     sys,              // The $SYS topics are due to be published.
     resumption,       // The next page of StateResumption is due.
+    presence,         // The next page of the PresenceReview is due.
     connects,         // CONNECTs wait in the ConnectQueue.
     share,            // Offline members of a shared group may hold messages; `name` is the filter.
     routes,           // The lease of all FastRoutes ends.
@@ -176,6 +178,7 @@ struct BrokerContext {
   Sites sites;
   SparkplugView sparkplug;
   Telemetry telemetry;
+  PresenceReview presence;
 };
 
 }  // namespace tandemq

@@ -17,6 +17,7 @@ struct MqttConfig {
   bool check_payload_format = true;             // Whether payloads declared as UTF-8 are validated.
   Seconds will_grace = 35s;                     // The delay of wills after a takeover or restart.
   bool sparkplug_certificates = true;
+  bool client_events = false;     // Whether connects and disconnects are published under $SYS.
   Seconds sys_interval = 10s;     // The interval between $SYS updates; 0 disables them.
   std::string dead_letter_topic;  // A topic prefix; if empty, drops are only counted.
   std::string server_reference;   // The address sent to clients on shutdown (0x9C); may be empty.

@@ -3,6 +3,7 @@
 #include "access/lines.hpp"
 #include "base/fmt.hpp"
 #include "broker/clients/ending.hpp"
+#include "broker/clients/presence.hpp"
 #include "broker/clients/will.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/retain.hpp"
@@ -205,7 +206,8 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const MessageLine& l
   const TopicLimits limits{step.context.policy.config.limits.max_topic_levels, UINT16_MAX};
   if (!is_valid_name(topic, is_position ? TopicLimits() : limits))
     return failure("The topic has more levels than limits.max_topic_levels.");
-  if (is_reserved(topic) && birth_of_certificate(topic).empty() && !is_position)
+  const bool is_event = matches(kClientEventFilter, topic) && !line.message->retain;
+  if (is_reserved(topic) && birth_of_certificate(topic).empty() && !is_position && !is_event)
     return failure(std::string(kReservedTopicError) + ".");
   if (messages_.contains(line.message->id))
     return failure("The message {} has two lines.", number(line.message->id));

@@ -28,7 +28,7 @@ bool has_wildcard(std::string_view filter);
 // Returns true for topics that no client, bridge, will, import or operator may publish to: $share/,
 // $sparkplug/, $bridge/ (the state of bridges), $sink/ (the positions of sinks) and $SYS. The
 // exception is $SYS/broker/connection/ID/state, where a Mosquitto publishes whether its bridge is
-// connected.
+// connected. An import may restore queued client events (broker/clients/presence.hpp).
 bool is_reserved(std::string_view topic);
 inline constexpr std::string_view kReservedTopicError =
     "clients cannot publish to $SYS, $share, $bridge, $sink or $sparkplug, except to "

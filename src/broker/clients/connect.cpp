@@ -11,6 +11,7 @@
 #include "broker/clients/expire.hpp"
 #include "broker/clients/leave.hpp"
 #include "broker/clients/logins.hpp"
+#include "broker/clients/presence.hpp"
 #include "broker/clients/resume_state.hpp"
 #include "broker/clients/trust.hpp"
 #include "broker/clients/will.hpp"
@@ -114,6 +115,7 @@ void apply_settings(const BrokerContext& context, Connection& connection,
   connection.problem_information = number(PropertyId::request_problem_information, 1) == 1;
   connection.max_topic_alias = connection.limits->max_topic_alias;
   connection.keep_alive_s = packet.keep_alive_s;
+  connection.clean_start = packet.clean_start;
   // [MQTT-3.2.2-21]: only 5.0 has Server Keep Alive.
   const bool too_long = packet.keep_alive_s == 0 || packet.keep_alive_s > limits.max_keepalive_s;
   if (connection.is_v5() && too_long && limits.max_keepalive_s != UINT16_MAX)
@@ -157,6 +159,8 @@ bool end_previous_session(Step& step, Connection& connection, bool clean_start) 
 
 // Opens or resumes the session. Returns true if it was resumed.
 bool open_session(Step& step, Connection& connection) {
+  // Before the session is bound, so that the client gets no event ahead of its CONNACK.
+  announce_connected(step, connection, step.now);
   // A waiting will is not sent if the session continues [MQTT-3.1.3-9].
   if (step.state.wills().contains(connection.client_id)) clear_will(step, connection.client_id);
 

@@ -5,6 +5,7 @@
 #include "broker/clients/ending.hpp"
 #include "broker/clients/leave.hpp"
 #include "broker/clients/logins.hpp"
+#include "broker/clients/presence.hpp"
 #include "broker/clients/resume_state.hpp"
 #include "broker/clients/trust.hpp"
 #include "broker/clients/will.hpp"
@@ -152,6 +153,8 @@ void expire(Step& step, const Due& due) {
       return publish_sys(step);
     case Due::Kind::resumption:
       return resume_page(step);
+    case Due::Kind::presence:
+      return continue_presence_review(step);
     case Due::Kind::connects:
       return serve_connects(step);
     case Due::Kind::share:

@@ -3,6 +3,7 @@
 #include "base/fmt.hpp"
 #include "broker/clients/admission.hpp"
 #include "broker/clients/ending.hpp"
+#include "broker/clients/presence.hpp"
 #include "broker/clients/will.hpp"
 #include "broker/messages/block.hpp"
 #include "broker/messages/share.hpp"
@@ -104,6 +105,7 @@ void close(Step& step, Connection& connection, std::string cause, WillFate will_
   connection.phase = ConnectionPhase::closing;
   step.send(connection, Close{std::move(cause)});
   detach(step, connection, will_fate);
+  announce_disconnected(step, connection, reason);
   if (was_ready) publish_owed_death(step, connection);
 }
 

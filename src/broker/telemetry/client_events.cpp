@@ -16,15 +16,6 @@ namespace {
 
 using mqtt::ReasonCode;
 
-// Returns the timeline's code for the end of a connection, such as "keep_alive_timeout".
-std::string closing_code(std::optional<ReasonCode> reason) {
-  if (!reason) return "connection_lost";
-  if (reason == ReasonCode::success) return "normal";
-  std::string code = to_lower(name(*reason));
-  std::replace(code.begin(), code.end(), ' ', '_');
-  return code;
-}
-
 // Rewrites the cause with which the broker closed a connection, for people who do not know MQTT.
 std::string plain_reason(std::string_view cause) {
   constexpr std::pair<std::string_view, std::string_view> kBeginnings[] = {
@@ -69,6 +60,14 @@ void record_visit(const Step& step, const Connection& connection, timeline::Kind
 }
 
 }  // namespace
+
+std::string closing_code(std::optional<ReasonCode> reason) {
+  if (!reason) return "connection_lost";
+  if (reason == ReasonCode::success) return "normal";
+  std::string code = to_lower(name(*reason));
+  std::replace(code.begin(), code.end(), ' ', '_');
+  return code;
+}
 
 std::optional<VisitDetails> visit_details(const timeline::Entry& entry) {
   Reader reader(entry.data);

@@ -22,6 +22,9 @@ struct VisitDetails {
 // Returns the details of such an entry, or nothing if the entry has lost them. Any thread.
 std::optional<VisitDetails> visit_details(const timeline::Entry& entry);
 
+// Returns the timeline's code for the end of a connection, such as "keep_alive_timeout".
+std::string closing_code(std::optional<mqtt::ReasonCode> reason);
+
 // Reports that a client has opened or resumed its session.
 void report_connected(Step& step, const Connection& connection, bool is_resumed);
 // Reports that the broker refuses a CONNECT or ends a connection. report_closed() must follow.

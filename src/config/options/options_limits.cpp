@@ -225,6 +225,10 @@ constexpr ConfigOption kLimitOptions[] = {
      [](Config& c) -> ConfigField { return &c.mqtt.sparkplug_certificates; }, any(), kLive,
      "Whether the latest birth certificate of each Sparkplug node and device is kept as a retained "
      "message under $sparkplug/certificates."},
+    {"mqtt.client_events", [](Config& c) -> ConfigField { return &c.mqtt.client_events; }, any(),
+     kLive,
+     "Whether a JSON message is published under $SYS/brokers whenever a client connects or "
+     "disconnects. Every connection is then recorded in the log, even with a clean session."},
     {"mqtt.sys_interval_s", [](Config& c) -> ConfigField { return &c.mqtt.sys_interval; },
      number(0, 86'400), kLive,
      "The interval between updates of the $SYS topics, in seconds. 0 disables them."},
