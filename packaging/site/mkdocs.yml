@@ -61,6 +61,7 @@ nav:
           - Bridges: guides/bridges.md
           - Kafka: guides/kafka.md
           - PostgreSQL: guides/postgresql.md
+          - Message expiry: guides/expiry.md
           - Sparkplug B: guides/sparkplug.md
           - Scaling: guides/scaling.md
   - Reference:

@@ -309,6 +309,7 @@ void Broker::reload(const Config& config, std::shared_ptr<const Access> access, 
     one.ack = policy.ack.of_client(listener, one.user_name).level;
     check_bridge_claim(step, one);
   });
+  if (policy.expiry.has_rules()) review_retained(step, "");
   seek_all_work(context_);
   if (!had_client_events) begin_presence_review(step, "unknown");
   schedule_sys(step);

@@ -63,6 +63,7 @@ struct Due {
     session,          // A session may have expired.
     will,             // The will of a client may be due.
     retained,         // A retained message may have expired.
+    expiry_rules,     // The next page of review_retained() is due; `name` is its first topic.
     sys,              // The $SYS topics are due to be published.
     resumption,       // The next page of StateResumption is due.
     presence,         // The next page of the PresenceReview is due.

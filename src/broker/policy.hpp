@@ -11,6 +11,8 @@
 #include "config/config.hpp"
 #include "config/listeners/listener_limits.hpp"
 #include "config/sync_policy.hpp"
+#include "journal/message.hpp"
+#include "topic/name.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -104,6 +106,35 @@ class QueueFullPolicy {
   TopicChoice<QueueFull> topics_;
 };
 
+// Applies mqtt.message_expiry. route() stores the deadline in a new message, so that a queue can
+// drop the message without reading its body. A stored message may be older than its rule, so the
+// rules are checked again before sending. Reserved topics and dead letters are exempt.
+class ExpiryPolicy {
+ public:
+  explicit ExpiryPolicy(const Config& config) {
+    if (!config.expiry_rules.empty() && is_valid_name(config.mqtt.dead_letter_topic))
+      ages_.add(config.mqtt.dead_letter_topic + "/#", Seconds::max());
+    for (const ExpiryRule& rule : config.expiry_rules) ages_.add(rule.filter, rule.age_max);
+  }
+  [[nodiscard]] bool has_rules() const { return !ages_.empty(); }
+  // Returns the earlier of the message's own deadline and that of its rule.
+  [[nodiscard]] Instant deadline(const Message& message) const {
+    return has_rules() ? std::min(message.expires_at, rule_deadline(message)) : message.expires_at;
+  }
+  // Returns whether the message has reached the age in its rule, whatever its own deadline.
+  [[nodiscard]] bool is_too_old(const Message& message, Instant now) const {
+    return has_rules() && rule_deadline(message) <= now;
+  }
+
+ private:
+  [[nodiscard, gnu::noinline]] Instant rule_deadline(const Message& message) const {
+    if (is_reserved(message.topic)) return Instant::never();
+    return message.published_at + ages_.find(message.topic, Seconds::max());
+  }
+
+  TopicChoice<Seconds> ages_;
+};
+
 struct BrokerPolicy {
   BrokerPolicy(const Config& config_, std::shared_ptr<const Access> access_)
       : access(std::move(access_)),
@@ -111,6 +142,7 @@ struct BrokerPolicy {
         ack(config_),
         window(parse_commit_window(config_.store.commit_window_ms).value()),
         queue_full(config_),
+        expiry(config_),
         limits(config_),
         config(config_) {}
 
@@ -120,6 +152,7 @@ struct BrokerPolicy {
   AckPolicy ack;
   CommitWindow window;
   QueueFullPolicy queue_full;
+  ExpiryPolicy expiry;
   ListenerLimits limits;  // Each connection points to its listener's entry.
   Config config;
 };

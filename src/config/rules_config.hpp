@@ -1,9 +1,10 @@
-// The parsed rules of the settings `ack`, `queue_full` and `auth.trust`; see ack_rule.hpp,
-// queue_full_rule.hpp and trust_rule.hpp. Plain values, owned by a Config.
+// The parsed rules of the settings `ack`, `queue_full`, `mqtt.message_expiry` and `auth.trust`; see
+// the files *_rule.hpp. Plain values, owned by a Config.
 #pragma once
 
 #include "base/commit_level.hpp"
 #include "base/ip_address.hpp"
+#include "base/time.hpp"
 #include "config/limits_config.hpp"
 
 #include <cstdint>
@@ -23,6 +24,12 @@ struct AckRule {
 // The policy for messages that match a filter when a subscriber's queue is full.
 struct QueueFullRule {
   QueueFull policy{};
+  std::string filter;
+};
+
+// The greatest age at which messages that match a filter are still sent.
+struct ExpiryRule {
+  Seconds age_max{};  // Seconds::max() for "never".
   std::string filter;
 };
 

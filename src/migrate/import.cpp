@@ -298,8 +298,7 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const RetainedLine& 
   const auto stored = store(step, **known, true);
   if (!stored) return tl::unexpected(stored.error());
   step.apply(RetainedSet{*stored});
-  const MessageRef retained = step.state.body(*stored);
-  step.watch(retained->expires_at, {Due::Kind::retained, 0, retained->topic});
+  watch_retained(step, *step.state.body(*stored));
   return Outcome::imported;
 }
 

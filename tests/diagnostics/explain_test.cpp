@@ -219,7 +219,7 @@ TEST_CASE("expired and purged messages are told with their reason, many as one r
   CHECK(told.rows.back() == "dropped t (expired, and 2 more) log");
   CHECK(told.says(
       "At least 3 messages were dropped (expired), the last at T+20: their Message Expiry "
-      "Interval ran out before they could be sent."));
+      "Interval or mqtt.message_expiry ran out before delivery."));
 }
 
 TEST_CASE("who never subscribed to the topic, and who was never here, is told so") {

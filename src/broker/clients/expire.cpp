@@ -149,6 +149,8 @@ void expire(Step& step, const Due& due) {
       return check_will(step, due);
     case Due::Kind::retained:
       return expire_retained(step, due.name.text());
+    case Due::Kind::expiry_rules:
+      return review_retained(step, due.name.text());
     case Due::Kind::sys:
       return publish_sys(step);
     case Due::Kind::resumption:

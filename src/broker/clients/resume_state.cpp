@@ -2,6 +2,7 @@
 
 #include "broker/bridging/site.hpp"
 #include "broker/clients/will.hpp"
+#include "broker/messages/retain.hpp"
 #include "broker/messages/sink_position.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "broker/sparkplug/sparkplug_takeover.hpp"
@@ -92,7 +93,7 @@ void resume_retained(Step& step, StateResumption& resumption, std::size_t budget
         !is_sink_position(message)) {
       remove_reserved(step, message);
     } else {
-      step.watch(message.expires_at, {Due::Kind::retained, 0, std::string(found.topic)});
+      watch_retained(step, message);
     }
   }
 }

@@ -123,7 +123,7 @@ bool can_send_next(const Step& step, const Connection& connection, const Outgoin
 }
 
 // Resends what an earlier connection left in flight, in order and with the same packet ids
-// [MQTT-4.4.0-1].
+// [MQTT-4.4.0-1]. Only mqtt.message_expiry overrides that, not the interval of a publisher.
 void resend(Step& step, Connection& connection, Page& page) {
   const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
   while (page.has_room() && connection.resent < outgoing.inflight_count() &&
@@ -135,9 +135,17 @@ void resend(Step& step, Connection& connection, Page& page) {
       resend_pubrel(step, connection, delivery.packet_id);
       continue;
     }
+    const MessageRef message = delivery.message();
+    if (step.context.policy.expiry.is_too_old(*message, step.now)) {
+      // A QoS 2 receiver may hold the packet id, and would ignore its next use without a PUBREL.
+      step.apply(delivery.qos == mqtt::QoS::exactly_once
+                     ? Mutation(Released{connection.session, delivery.packet_id})
+                     : Mutation(Acknowledged{connection.session, delivery.packet_id}));
+      step.drop(DropReason::expired, connection.client_id, message);
+      continue;
+    }
     ++connection.resent;
     ++connection.outstanding;
-    const MessageRef message = delivery.message();
     Deliver out = delivery_of(delivery, step.now, true);
     const auto reason = check_delivery(step, connection, delivery, out);
     if (!reason) {
@@ -158,7 +166,8 @@ void send_next(Step& step, Connection& connection) {
   const MessageRef message = delivery.message();
   Deliver out;
   std::optional<DropReason> reason = DropReason::expired;  // [MQTT-3.3.2-5]
-  if (!delivery.expired_at(step.now)) {
+  if (!delivery.expired_at(step.now) &&
+      !step.context.policy.expiry.is_too_old(*message, step.now)) {
     out = delivery_of(delivery, step.now, false);
     reason = check_delivery(step, connection, delivery, out);
   }

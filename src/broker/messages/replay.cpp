@@ -22,7 +22,7 @@ namespace {
 const char* replay_obstacle(const Step& step, const Message& message) {
   if (!is_valid_name(message.topic, {UINT16_MAX, UINT16_MAX}) || is_reserved(message.topic))
     return "invalid topic";
-  if (message.expired_at(step.now)) return "expired";
+  if (step.context.policy.expiry.deadline(message) <= step.now) return "expired";
   return step.state.holds_same(message) ? "the primary has it already" : nullptr;
 }
 
@@ -96,7 +96,7 @@ bool replay_to_receivers(Step& step, const ReplayedMessage& replayed,
   step.apply(MessageStored{message});
   if (message->retain) {
     step.apply(RetainedSet{message->id});
-    step.watch(message->expires_at, {Due::Kind::retained, 0, message->topic});
+    watch_retained(step, *message);
   }
   for (auto& [session, assignment] : targets)
     assign(step, *session, message, std::move(assignment));

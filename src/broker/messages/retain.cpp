@@ -33,7 +33,7 @@ constexpr std::size_t kProbedTopics = 4;  // Enough to see that most filters mat
 // Returns whether the message may go to the subscription at all.
 bool is_wanted(const Step& step, const Connection& connection, const Subscription& subscription,
                const Message& message) {
-  if (message.expired_at(step.now)) return false;
+  if (step.context.policy.expiry.deadline(message) <= step.now) return false;
   if (subscription.options.no_local && message.client_id() == connection.client_id) return false;
   return step.context.policy.access->may_receive(connection.identity(), message.topic);
 }
@@ -140,8 +140,21 @@ void end_retained(Step& step, SessionId session, const std::string& filter) {
 void expire_retained(Step& step, std::string_view topic) {
   const MessageRef message = step.state.find_retained(topic);
   if (!message) return;
-  if (message->expired_at(step.now)) return step.apply(RetainedCleared{std::string(topic)});
-  step.watch(message->expires_at, {Due::Kind::retained, 0, std::string(topic)});
+  if (step.context.policy.expiry.deadline(*message) > step.now)
+    return watch_retained(step, *message);
+  step.apply(RetainedCleared{std::string(topic)});
+}
+
+void watch_retained(Step& step, const Message& message) {
+  step.watch(step.context.policy.expiry.deadline(message), {Due::Kind::retained, 0, message.topic});
+}
+
+void review_retained(Step& step, const std::string& from) {
+  TopicCursor cursor{from, false};
+  std::vector<TopicTree::Found> page;
+  step.state.retained_topics().walk(cursor, kPageTopics, page);
+  for (const auto& topic : page) watch_retained(step, *step.state.retained(topic.value));
+  if (!cursor.done) step.watch(step.now + 1ms, {Due::Kind::expiry_rules, 0, cursor.from});
 }
 
 }  // namespace tandemq

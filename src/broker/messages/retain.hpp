@@ -26,5 +26,9 @@ void continue_retained(Step& step, Connection& connection);
 void end_retained(Step& step, SessionId session, const std::string& filter);
 // Deletes the retained message of the topic if it has expired, and otherwise sets its timer again.
 void expire_retained(Step& step, std::string_view topic);
+// Sets the timer of a retained message, if the message ever expires.
+void watch_retained(Step& step, const Message& message);
+// Calls watch_retained() for all topics from `from` on, in pages, because a rule may be new.
+void review_retained(Step& step, const std::string& from);
 
 }  // namespace tandemq

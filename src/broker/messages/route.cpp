@@ -334,6 +334,8 @@ struct Broadcast {
 };
 
 Routed route(Step& step, Publication& publication) {
+  if (const ExpiryPolicy& expiry = step.context.policy.expiry; expiry.has_rules())
+    publication.message->expires_at = expiry.deadline(*publication.message);
   OngoingWork& ongoing = step.context.ongoing;
   if (const FastRoute* const known = publication.route;
       known != nullptr && known->receivers.size() <= ongoing.broadcast_subscriptions)

@@ -121,6 +121,8 @@ void queue_on_disk(Step& step, const Session& recipient, const Move& move, mqtt:
 
 void give(Step& step, const SharedChoice& recipient, const Move& move) {
   const Session& session = *step.state.session(recipient.member->session);
+  if (move.message && step.context.policy.expiry.is_too_old(*move.message, step.now))
+    return step.drop(DropReason::expired, session.client_id, move.message);
   const mqtt::QoS qos = qos_for(*recipient.member, move.qos);
   const bool waits =
       qos != mqtt::QoS::at_most_once || recipient.availability != Availability::at_once;

@@ -29,7 +29,7 @@ std::string_view describe_drop(DropReason reason) {
     case DropReason::queue_full:
       return "its queue was full (limits.max_queued_messages, limits.max_queued_bytes)";
     case DropReason::expired:
-      return "their Message Expiry Interval ran out before they could be sent";
+      return "their Message Expiry Interval or mqtt.message_expiry ran out before delivery";
     case DropReason::packet_too_large:
       return "larger than the Maximum Packet Size that the client asked for";
     case DropReason::outbox_full:

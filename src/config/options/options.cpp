@@ -5,6 +5,7 @@
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/ack_rule.hpp"
+#include "config/expiry_rule.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/options/options_rows.hpp"
 #include "config/queue_full_rule.hpp"
@@ -92,6 +93,9 @@ struct Setter {
   }
   Result<void> operator()(std::vector<QueueFullRule>* field) const {
     return add_rule(field, parse_queue_full_rule);
+  }
+  Result<void> operator()(std::vector<ExpiryRule>* field) const {
+    return add_rule(field, parse_expiry_rule);
   }
   Result<void> operator()(std::vector<TrustRule>* field) const {
     return add_rule(field, parse_trust_rule);
@@ -186,6 +190,9 @@ struct Allowed {
   }
   std::string operator()(std::vector<QueueFullRule>*) const {
     return "POLICY topic FILTER, repeatable";
+  }
+  std::string operator()(std::vector<ExpiryRule>*) const {
+    return "SECONDS topic FILTER or never topic FILTER, repeatable";
   }
   std::string operator()(std::vector<TrustRule>*) const {
     return "ROLE user NAME or ROLE address NETWORK, repeatable";

@@ -24,7 +24,8 @@ using ConfigField =
     std::variant<bool*, std::uint8_t*, std::uint16_t*, std::uint32_t*, std::uint64_t*,
                  Milliseconds*, Seconds*, std::string*, QueueFull*, ReplicationMode*,
                  FailoverPolicy*, std::vector<ListenerConfig>*, std::vector<AckRule>*,
-                 std::vector<QueueFullRule>*, std::vector<TrustRule>*, std::vector<std::string>*>;
+                 std::vector<QueueFullRule>*, std::vector<ExpiryRule>*, std::vector<TrustRule>*,
+                 std::vector<std::string>*>;
 
 // The allowed values of an option. A string option without `words` accepts any MQTT UTF-8 text.
 struct ConfigRange {

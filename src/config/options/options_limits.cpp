@@ -198,6 +198,10 @@ constexpr ConfigOption kLimitOptions[] = {
      "Whether clients may publish retained messages. If false, such messages are refused (0x9A)."},
     {"mqtt.queue_qos0", [](Config& c) -> ConfigField { return &c.mqtt.queue_qos0; }, any(), kLive,
      "Whether QoS 0 messages are queued for offline clients with a persistent session."},
+    {"mqtt.message_expiry", [](Config& c) -> ConfigField { return &c.expiry_rules; }, any(), kLive,
+     "Deletes queued, unacknowledged and retained messages at this age, including those that are "
+     "already stored. A publisher's shorter Message Expiry Interval still applies. Repeat the key "
+     "for more rules; the first matching filter applies. Example: '60 topic valves/+/set'."},
     {"mqtt.allow_empty_client_id",
      [](Config& c) -> ConfigField { return &c.mqtt.allow_empty_client_id; }, any(), kLive,
      "Whether clients may connect without a client id, and have the broker assign one."},

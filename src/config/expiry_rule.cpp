@@ -1,0 +1,24 @@
+#include "config/expiry_rule.hpp"
+
+#include "base/fmt.hpp"
+#include "base/text.hpp"
+#include "config/rule_text.hpp"
+
+namespace tandemq {
+
+Result<ExpiryRule> parse_expiry_rule(std::string_view text) {
+  const RuleText parts = split_rule(text);
+  const std::int32_t age_s = parse_number<std::int32_t>(parts.word).value_or(0);
+  if (age_s <= 0 && parts.word != "never")
+    return failure("'{}': expected seconds from 1 to {}, or 'never', first", text, INT32_MAX);
+  if (parts.scope != "topic" || !is_rule_filter(parts.name))
+    return failure("'{}': expected 'topic' and a topic filter after '{}'", text, parts.word);
+  return ExpiryRule{age_s > 0 ? Seconds(age_s) : Seconds::max(), std::string(parts.name)};
+}
+
+std::string text_of(const ExpiryRule& rule) {
+  if (rule.age_max == Seconds::max()) return "never topic " + rule.filter;
+  return fmt::format("{} topic {}", rule.age_max.count(), rule.filter);
+}
+
+}  // namespace tandemq

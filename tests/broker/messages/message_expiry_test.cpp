@@ -1,0 +1,129 @@
+#include "broker/operate.hpp"
+#include "tests/broker/lab.hpp"
+
+#include <memory>
+#include <string>
+
+using namespace tandemq;
+
+namespace {
+
+Config with_expiry_rules(Config config = quiet()) {
+  config.expiry_rules = {{Seconds::max(), "kept"}, {60s, "#"}};
+  return config;
+}
+
+void add_expiry_rules(Lab& lab) {
+  lab.batch([&] {
+    lab.primary().broker().reload(with_expiry_rules(lab.context().policy.config),
+                                  lab.context().policy.access, lab.now, lab.primary().effects());
+  });
+}
+
+Client& join_valve(Lab& lab, std::string_view filter = "#") {
+  Client& valve = lab.join(v311("valve", false));
+  valve.subscribe(filter, 2);
+  return valve;
+}
+
+}  // namespace
+
+TEST_CASE("no message is sent at the age of its rule, whenever the rule was added") {
+  for (unsigned variant = 0; variant < 64; ++variant) {
+    CAPTURE(variant);
+    const bool is_rule_late = (variant & 1U) != 0;
+    const bool was_sent = (variant & 2U) != 0;
+    const bool restarts = (variant & 4U) != 0;
+    const bool is_old = (variant & 8U) != 0;
+    const int qos = (variant & 16U) != 0 ? 2 : 1;
+    Config config = is_rule_late ? quiet() : with_expiry_rules();
+    if ((variant & 32U) != 0) config.memory.message_cache_bytes = 1;
+    Lab lab(config);
+    Client& valve = join_valve(lab);
+    if (!was_sent) valve.lose();
+    Client& publisher = lab.join(v311("publisher"));
+    publisher.publish("command", "open", qos);
+    publisher.publish("kept", "value", qos);
+    if (was_sent) valve.lose();
+    lab.advance(is_old ? 60s : 59s);
+    if (restarts) lab.restart();
+    if (is_rule_late) add_expiry_rules(lab);
+    Client& returned = lab.join(v311("valve", false));
+    lab.advance(0ms);
+    if (!is_old) CHECK(returned.take<mqtt::Publish>().topic == "command");
+    if (is_old && was_sent && qos == 2)
+      CHECK(returned.take<mqtt::Ack>().type == mqtt::PacketType::pubrel);
+    CHECK(returned.take<mqtt::Publish>().topic == "kept");
+    CHECK(lab.drops(DropReason::expired) == (is_old ? 1U : 0U));
+  }
+}
+
+TEST_CASE("a message gets the deadline of its rule however it enters") {
+  Lab lab(with_expiry_rules());
+  Client& receiver = lab.join(v5("receiver"));
+  receiver.subscribe("t", 1);
+  const auto next_interval = [&] {
+    const auto packet = receiver.take<mqtt::Publish>();
+    receiver.acknowledge(packet);
+    return packet.properties.number(mqtt::PropertyId::message_expiry_interval).value_or(0);
+  };
+  Origin origin;
+  origin.fast_path = true;
+  Client& publisher = lab.open(origin);
+  publisher.send(v5("publisher"));
+  for (const std::uint32_t own_s : {10U, 600U}) {
+    publisher.publish(with(message("t", "x", 1), mqtt::PropertyId::message_expiry_interval, own_s));
+    CHECK(next_interval() == std::min(own_s, 60U));
+  }
+  for (int i = 0; i < 300 && publisher.routes.empty(); ++i) {
+    publisher.publish("t", "x", 1);
+    CHECK(next_interval() == 60);
+  }
+  REQUIRE_FALSE(publisher.routes.empty());
+  Message built;
+  built.topic = "t";
+  built.qos = mqtt::QoS::at_least_once;
+  lab.step(ReceivedOnRoute{publisher.id(), publisher.routes.back(),
+                           std::make_shared<Message>(built), 999});
+  CHECK(next_interval() == 60);
+  lab.batch([&] {
+    Step step(lab.context(), lab.now, lab.primary().effects());
+    CHECK(publish_message(step, built).has_value());
+  });
+  CHECK(next_interval() == 60);
+  Client& dying = lab.join(with_will(v311("dying"), will("t", "gone")));
+  lab.advance(100s);
+  dying.lose();
+  lab.advance(0ms);
+  CHECK(next_interval() == 60);
+}
+
+TEST_CASE("a new expiry rule deletes several pages of retained messages at their age") {
+  Lab lab;
+  Client& publisher = lab.join(v311("publisher"));
+  lab.batch([&] {
+    for (int i = 0; i < 1'200; ++i) publisher.send(retained(std::to_string(i), "x"));
+    publisher.send(retained("kept", "x"));
+  });
+  lab.advance(30s);
+  add_expiry_rules(lab);
+  lab.advance(29s);
+  CHECK(lab.state().retained_topics().size() == 1'201);
+  lab.advance(1s);
+  CHECK(lab.state().retained_topics().size() == 1);
+}
+
+TEST_CASE("an old message is not handed to another member, and its dead letter does not expire") {
+  Config config = with_expiry_rules();
+  config.mqtt.dead_letter_topic = "dead";
+  Lab lab(config);
+  Client& valve = join_valve(lab, "$share/g/t");
+  lab.join(v311("publisher")).publish("t", "open", 1);
+  Client& other = lab.join(v5("other"));
+  other.subscribe("$share/g/t", 1);
+  other.subscribe("dead/#");
+  lab.advance(60s);
+  valve.lose();
+  CHECK(other.next() == "dead/expired/t open");
+  CHECK(other.next().empty());
+}
