@@ -62,6 +62,7 @@ nav:
           - Kafka: guides/kafka.md
           - PostgreSQL: guides/postgresql.md
           - Message expiry: guides/expiry.md
+          - Shared subscriptions: guides/shared-subscriptions.md
           - Sparkplug B: guides/sparkplug.md
           - Scaling: guides/scaling.md
   - Reference:

@@ -146,6 +146,10 @@ struct BrokerPolicy {
         limits(config_),
         config(config_) {}
 
+  [[nodiscard]] bool has_sticky_shares() const {
+    return config.mqtt.share_strategy != ShareStrategy::work_queue;
+  }
+
   std::shared_ptr<const Access> access;
   DeniedSubscriptions denied;  // The subscriptions that `access` denies.
   CommitLevel level;           // The level for everything without a rule of its own.

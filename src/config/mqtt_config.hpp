@@ -8,9 +8,12 @@
 
 namespace tandemq {
 
+enum class ShareStrategy : std::uint8_t { work_queue, by_publisher, by_topic };
+
 struct MqttConfig {
   bool retain_available = true;
   bool queue_qos0 = false;  // Whether QoS 0 messages are queued for offline clients.
+  ShareStrategy share_strategy = ShareStrategy::work_queue;
   bool allow_empty_client_id = true;
   bool allow_control_characters = true;         // Applies to topic names and filters.
   std::string refused_publish = "acknowledge";  // For MQTT 3 clients: acknowledge | close

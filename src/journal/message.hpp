@@ -31,7 +31,7 @@ struct Message {
   std::string topic;
   std::string payload;
   std::string forwarded;  // mqtt::forwarded_properties() of the PUBLISH or the will.
-  // The client id, kept only for retained messages and wills. Read it with client_id().
+  // The client id, kept only for retained messages, wills and sticky shares. See client_id().
   std::string publisher;
   // The sites that the message has visited (mqtt/via.hpp). Null if it was published here.
   std::shared_ptr<const std::string> via;

@@ -62,6 +62,17 @@ bool end_page(Step& step, SessionId id, Ending& ending) {
   return true;
 }
 
+// Completes the hand-over ahead of further events, so that no new message overtakes the backlog.
+void hand_over_first(Step& step, SessionId id) {
+  step.context.ongoing.deferred.emplace_back([id](Step& later) {
+    auto& ending = later.context.ongoing.leaving.ending;
+    std::size_t work = kEndedAtOnce;
+    if (ending.contains(id) &&
+        !hand_over_page(later, *later.state.session(id), ending.at(id).shared, work))
+      hand_over_first(later, id);
+  });
+}
+
 }  // namespace
 
 bool end_session(Step& step, SessionId id, DropReason reason) {
@@ -72,6 +83,7 @@ bool end_session(Step& step, SessionId id, DropReason reason) {
   // An expiry of 0 ends the session even if this process stops first.
   step.apply(SessionSuspended{id, 0, step.now});
   in_progress.emplace(id, std::move(ending));
+  if (step.context.policy.has_sticky_shares()) hand_over_first(step, id);
   return false;
 }
 

@@ -32,10 +32,12 @@ void choose_subscriber(Step& step, const Publication& publication,
     note_echo(step, *connection, message);
 }
 
-void choose_group_members(Step& step, const Message& message) {
+void choose_group_members(Step& step, Message& message, const Connection* sender) {
   BrokerContext& context = step.context;
   const auto qos = static_cast<std::uint8_t>(message.qos);
   for (const Matches::Group& group : context.routing.matches.groups) {
+    if (sender && context.policy.config.mqtt.share_strategy == ShareStrategy::by_publisher)
+      message.publisher = sender->client_id;
     const SharedChoice choice =
         choose_member(step, group.key, *group.members, {&message, message.size(), message.qos});
     const Subscription& taker = choice ? *choice.member : group.members->front();

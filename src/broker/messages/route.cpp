@@ -190,7 +190,7 @@ class MessageRouter {
     Matches& matches = context_.routing.matches;
     targets_.reserve(matches.direct.size() + matches.groups.size());
     if (!visit(matches.direct, &MessageRouter::choose)) return false;
-    choose_group_members(step_, taken_);
+    choose_group_members(step_, taken_, publication_.sender);
     return true;
   }
   void choose(const Subscription& match) { choose_subscriber(step_, publication_, match); }

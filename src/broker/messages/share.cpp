@@ -1,5 +1,6 @@
 #include "broker/messages/share.hpp"
 
+#include "base/checksum.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/fetch.hpp"
 #include "topic/name.hpp"
@@ -26,6 +27,8 @@ constexpr std::size_t kSkippedInWork = 16;   // The skipped deliveries that cost
 constexpr Milliseconds kReclaimDelay = 1s;
 // Reclaimed messages that may wait in a session that is not persistent, which a crash loses.
 constexpr std::size_t kReclaimedVolatileMax = 1'000;
+constexpr std::size_t kStickySlots = 256;
+constexpr std::size_t kPinScanMax = 20'000;  // The deliveries that pins_of() examines in one step.
 
 mqtt::QoS qos_for(const Subscription& member, mqtt::QoS of_message) {  // [MQTT-4.8.2-3]
   return static_cast<mqtt::QoS>(
@@ -68,6 +71,74 @@ Availability availability_of(const Step& step, const Subscription& member,
   if (is_full(context, session, offer.size)) return Availability::full;
   if (offer.reclaimed && !has_spare_room(context, session, offer.size)) return Availability::full;
   return connection != nullptr ? Availability::behind : Availability::away;
+}
+
+std::size_t sticky_slot(const Step& step, const Message& message) {
+  const bool by_topic = step.context.policy.config.mqtt.share_strategy == ShareStrategy::by_topic;
+  return checksum(by_topic ? std::string_view(message.topic) : message.client_id()) % kStickySlots;
+}
+
+// Returns the group's pins. A new primary derives them from the newest messages in memory.
+std::vector<WorkQueues::Pin>& pins_of(Step& step, std::uint64_t share,
+                                      const std::vector<Subscription>& members) {
+  std::vector<WorkQueues::Pin>& pins = step.context.routing.work.groups[share].pins;
+  if (!pins.empty()) return pins;
+  pins.resize(kStickySlots);
+  for (const Subscription& member : members) {
+    const Outgoing& held = step.state.session(member.session)->outgoing;
+    std::size_t i = held.size() - std::min(held.size(), kPinScanMax / members.size());
+    for (; i < held.size() && step.members_checked < kPinScanMax; ++i, ++step.members_checked)
+      if (const Delivery delivery = held[i]; delivery.share == share && delivery.message())
+        pins[sticky_slot(step, *delivery.message())] = {member.session, step.now};
+  }
+  return pins;
+}
+
+// Returns whether the session may still have to acknowledge a message of the pin's slot.
+bool holds_pin(const Session& session, const WorkQueues::Pin& pin) {
+  if (session.id != pin.member || session.outgoing.size() == 0) return false;
+  const Delivery oldest = session.outgoing[0];
+  return !oldest.message() || oldest.message()->published_at <= pin.at;
+}
+
+// Chooses by rendezvous hashing of the message's slot and the members' client ids, so every primary
+// chooses alike. A slot stays with its previous member until that member has caught up.
+SharedChoice choose_sticky(Step& step, std::uint64_t share,
+                           const std::vector<Subscription>& members, const SharedOffer& offer,
+                           SessionId except) {
+  std::vector<WorkQueues::Pin>& pins = pins_of(step, share, members);
+  const bool is_new = except == SessionId::none;
+  // The slot of a message on disk is unknown, so a persistent queue goes to a single successor.
+  const bool moves_all = !is_new && step.state.session(except)->persistent &&
+                         step.context.clients.connections.of(except) == nullptr;
+  const std::size_t slot = moves_all || !offer.message ? 0 : sticky_slot(step, *offer.message);
+  const Availability enough = is_new ? Availability::full : Availability::away;
+  SharedChoice best;
+  std::pair<Availability, std::uint64_t> best_rank;  // The lowest rank wins.
+  SessionId holder = SessionId::none;
+  for (const Subscription& member : members) {
+    if (member.session == except || is_member_denied(step, share, member)) continue;
+    const Session& session = *step.state.session(member.session);
+    if (!moves_all && holds_pin(session, pins[slot])) holder = session.id;
+    std::pair rank(enough, holder == session.id ? 0 : checksum(session.client_id, slot));
+    if (best && rank >= best_rank) continue;
+    const Connection* connection = step.context.clients.connections.of(session.id);
+    const Availability availability = availability_of(step, member, connection, offer);
+    const bool is_ending = step.context.ongoing.leaving.ending.contains(session.id);
+    rank.first = std::max(availability, is_ending ? Availability::not_queued : enough);
+    if (best && rank >= best_rank) continue;
+    best = {&member, availability};
+    best_rank = rank;
+  }
+  if (!best) return best;
+  const WorkQueues::Pin chosen{best.member->session, step.now};
+  if (moves_all) {
+    for (WorkQueues::Pin& pin : pins)
+      if (pin.member == except) pin = chosen;
+  } else if (holder == SessionId::none || holder == chosen.member) {
+    pins[slot] = chosen;
+  }
+  return best;
 }
 
 struct Move {
@@ -176,6 +247,8 @@ bool can_receive(const Step& step, const Subscription& member, const Message& me
 SharedChoice choose_member(Step& step, std::uint64_t share,
                            const std::vector<Subscription>& members, const SharedOffer& offer,
                            SessionId except) {
+  if (step.context.policy.has_sticky_shares())
+    return choose_sticky(step, share, members, offer, except);
   std::uint32_t& cursor = step.context.routing.work.groups[share].turn;
   const std::size_t begin = cursor;
   SharedChoice best;
@@ -207,6 +280,7 @@ SharedHandOver hand_over_of(const Session& session, Leaving leaving) {
 
 bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std::size_t& work) {
   const bool returns = all.leaving == Leaving::temporarily;
+  if (returns && step.context.policy.has_sticky_shares()) return true;
   const Availability worst = returns ? Availability::behind : Availability::away;
   const Outgoing& outgoing = session.outgoing;
   std::size_t skipped = 0;

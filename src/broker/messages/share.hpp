@@ -2,7 +2,8 @@
 // a member has not acknowledged are handed over to another. That happens when the member leaves,
 // and again a second after another member has arrived or was too full. The second rule needs only
 // the State, so it also covers members that were lost together with the previous primary. Unsent
-// messages also move to any member with a free window, see work_queue.hpp. Core thread.
+// messages also move to any member with a free window, see work_queue.hpp. With a sticky
+// mqtt.share_strategy, a member keeps its messages until its session ends. Core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -52,8 +53,8 @@ bool is_member_denied(Step& step, std::uint64_t share, const Subscription& membe
 // Returns whether the member may read the message's topic, and accepts a packet of its size.
 bool can_receive(const Step& step, const Subscription& member, const Message& message);
 
-// Returns the member with the best Availability, round robin among equals. Skips `except` and
-// members whose subscription is denied.
+// Returns the member with the best Availability, round robin among equals, or the one that a sticky
+// strategy assigns. Skips `except` and members whose subscription is denied.
 SharedChoice choose_member(Step& step, std::uint64_t share,
                            const std::vector<Subscription>& members, const SharedOffer& offer,
                            SessionId except = SessionId::none);

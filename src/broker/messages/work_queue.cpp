@@ -231,7 +231,7 @@ void seek_all_work(BrokerContext& context) {
 bool can_take_work(const BrokerContext& context, const Connection& connection) {
   const auto& takers = context.routing.work.takers;
   return !takers.empty() && takers.contains(connection.session) && connection.page_sent &&
-         !connection.fetching &&
+         !connection.fetching && !context.policy.has_sticky_shares() &&
          sends_at_once(*context.state.session(connection.session), &connection,
                        mqtt::QoS::at_least_once);
 }

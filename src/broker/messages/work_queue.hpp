@@ -19,6 +19,7 @@
 #include <tuple>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 namespace tandemq {
 
@@ -34,12 +35,18 @@ struct WorkQueues {
     std::uint64_t next = 0;  // The sequence at which the search continues.
     Age age;                 // The age of the delivery that was found last.
   };
+  // The member that got the last message of a slot, and the time of that. See choose_sticky().
+  struct Pin {
+    SessionId member = SessionId::none;
+    Instant at;
+  };
   struct Group {
     std::uint32_t turn = 0;                      // The round-robin position, see choose_member().
     bool is_indexed = false;                     // Whether `holders` is complete.
     std::map<SessionId, Cursor> holders;         // The members that may have unsent messages.
     std::set<std::pair<Age, SessionId>> by_age;  // The same members, oldest message first.
     std::set<SessionId> idle;                    // The members that have found nothing to take.
+    std::vector<Pin> pins;                       // By slot; empty until the first sticky choice.
   };
   // A member that may find something to take.
   struct Taker {

@@ -22,10 +22,10 @@ namespace tandemq {
 // A pointer to an option's field in a Config. Its type determines how the value is parsed.
 using ConfigField =
     std::variant<bool*, std::uint8_t*, std::uint16_t*, std::uint32_t*, std::uint64_t*,
-                 Milliseconds*, Seconds*, std::string*, QueueFull*, ReplicationMode*,
-                 FailoverPolicy*, std::vector<ListenerConfig>*, std::vector<AckRule>*,
-                 std::vector<QueueFullRule>*, std::vector<ExpiryRule>*, std::vector<TrustRule>*,
-                 std::vector<std::string>*>;
+                 Milliseconds*, Seconds*, std::string*, QueueFull*, ShareStrategy*,
+                 ReplicationMode*, FailoverPolicy*, std::vector<ListenerConfig>*,
+                 std::vector<AckRule>*, std::vector<QueueFullRule>*, std::vector<ExpiryRule>*,
+                 std::vector<TrustRule>*, std::vector<std::string>*>;
 
 // The allowed values of an option. A string option without `words` accepts any MQTT UTF-8 text.
 struct ConfigRange {

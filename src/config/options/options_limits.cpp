@@ -13,6 +13,7 @@ constexpr std::uint64_t kMillion = 1'000'000;
 constexpr std::uint64_t kPacketSizeMax = 268'435'460;
 
 constexpr std::array<std::string_view, 2> kRefusedPublish = {"acknowledge", "close"};
+constexpr std::array<std::string_view, 3> kStrategies = {"work_queue", "by_publisher", "by_topic"};
 
 constexpr ConfigOption kLimitOptions[] = {
     {"memory.message_cache_bytes",
@@ -202,6 +203,10 @@ constexpr ConfigOption kLimitOptions[] = {
      "Deletes queued, unacknowledged and retained messages at this age, including those that are "
      "already stored. A publisher's shorter Message Expiry Interval still applies. Repeat the key "
      "for more rules; the first matching filter applies. Example: '60 topic valves/+/set'."},
+    {"mqtt.share_strategy", [](Config& c) -> ConfigField { return &c.mqtt.share_strategy; },
+     words(kStrategies), kLive,
+     "How shared subscriptions choose a member. work_queue takes any that has room. by_publisher "
+     "and by_topic keep each client id or topic with one member, in order, even if it is offline."},
     {"mqtt.allow_empty_client_id",
      [](Config& c) -> ConfigField { return &c.mqtt.allow_empty_client_id; }, any(), kLive,
      "Whether clients may connect without a client id, and have the broker assign one."},
