@@ -26,8 +26,8 @@ std::string rule_warning(bool is_pattern, std::string_view section, std::string_
   if (filter.empty() && is_rule_kind(first))
     return fmt::format("the topic is missing, so this rule is about a topic named '{}'", first);
   if (filter.empty()) filter = first;
-  if (is_shared(filter))
-    return "rules apply to the filter after $share/GROUP/, so leave out that prefix";
+  if (is_shared(filter) || filter.starts_with(kQueuePrefix))
+    return "rules apply to the filter after $share/GROUP/ or $queue/, so leave out that prefix";
   const bool has_name = filter.find("%c") != filter.npos || filter.find("%u") != filter.npos;
   if (!is_pattern && has_name) return "%c and %u are replaced only in a 'pattern' line";
   if (is_pattern && !has_name && section == "user")

@@ -14,6 +14,7 @@ void add_to_topic(std::string& topic, std::string_view mount_point) {
 }
 
 void add_to_filter(std::string& filter, std::string_view mount_point) {
+  filter = expand_queue(std::move(filter));
   const auto shared = split_shared(filter);
   if (!shared) return add_to_topic(filter, mount_point);
   filter.insert(filter.size() - shared->filter.size(), mount_point);

@@ -73,6 +73,11 @@ std::optional<SharedFilter> split_shared(std::string_view filter) {
   return shared;
 }
 
+std::string expand_queue(std::string filter) {
+  if (filter.starts_with(kQueuePrefix)) filter.insert(0, kSharePrefix);
+  return filter;
+}
+
 bool matches(std::string_view filter, std::string_view topic) {
   if (filter.empty() || topic.empty()) return false;
   if (topic.front() == '$' && is_wildcard(filter.front())) return false;  // [MQTT-4.7.2-1]

@@ -59,6 +59,11 @@ bool is_shared(std::string_view filter);
 // filter after the name [MQTT-4.8.2-1] [MQTT-4.8.2-2].
 std::optional<SharedFilter> split_shared(std::string_view filter);
 
+inline constexpr std::string_view kQueuePrefix = "$queue/";
+// Turns EMQX's "$queue/FILTER" into "$share/$queue/FILTER", and returns other filters unchanged.
+// The State gets only the long form, which earlier versions also treat as shared.
+std::string expand_queue(std::string filter);
+
 // Returns whether the filter matches the topic. Both must be valid, and the filter not shared.
 bool matches(std::string_view filter, std::string_view topic);
 

@@ -56,3 +56,9 @@ TEST_CASE("what a client receives has lost the mount point") {
   CHECK(without_mount_point("hall/a", "kitchen/") == "hall/a");
   CHECK(without_mount_point("a", "") == "a");
 }
+
+TEST_CASE("the mount point follows the prefix $queue/") {
+  mqtt::Unsubscribe packet;
+  packet.filters = {"$queue/#"};
+  CHECK(mounted(packet).filters.front() == "$share/$queue/kitchen/#");
+}

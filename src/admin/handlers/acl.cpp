@@ -354,8 +354,9 @@ Result<Json> test_acl(const AdminContext& admin, const Json& arguments) {
   const Action action = word == "publish"     ? Action::publish
                         : word == "subscribe" ? Action::subscribe
                                               : Action::receive;
-  const std::string topic = text_of(arguments, "topic");
+  std::string topic = text_of(arguments, "topic");
   const bool is_filter = action == Action::subscribe;
+  if (is_filter) topic = expand_queue(std::move(topic));
   const auto shared = split_shared(topic);
   const bool is_valid =
       is_filter ? is_valid_filter(shared ? shared->filter : topic) : is_valid_name(topic);

@@ -4,6 +4,7 @@
 #include "broker/clients/will.hpp"
 #include "broker/messages/retain.hpp"
 #include "broker/messages/sink_position.hpp"
+#include "broker/messages/subscribe.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "broker/sparkplug/sparkplug_takeover.hpp"
 #include "topic/name.hpp"
@@ -41,6 +42,7 @@ void resume_session(Step& step, SessionId id) {
   const Session* session = step.state.session(id);
   if (session == nullptr || step.connection_of(session->client_id) != nullptr) return;
   remove_overlong_filters(step, *session);
+  expand_stored_queues(step, id);
   if (session->connected()) {
     step.record_event(HistoryKind::suspended, id, {}, "the broker stopped");
     step.apply(SessionSuspended{id, session->expiry_s, step.now});

@@ -3,6 +3,7 @@
 #include "base/checksum.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/fetch.hpp"
+#include "broker/messages/subscribe.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -352,6 +353,7 @@ void join_group(Step& step, SessionId member, std::string_view filter) {
 
 void join_groups(Step& step, SessionId member) {
   join_groups_after(step, member, "$share/");
+  expand_stored_queues(step, member);
 }
 
 void reclaim_shared(Step& step, std::string_view filter) {

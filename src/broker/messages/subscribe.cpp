@@ -50,8 +50,10 @@ bool is_well_formed(std::string_view filter) {
   return filter.size() <= UINT16_MAX && is_valid_filter(inner, {UINT32_MAX, UINT16_MAX});
 }
 
+// Expands "$queue/", except for bridges and sinks, which match messages with their filters again.
 // Closes the connection and returns true if the filter is malformed, in every version of MQTT.
-bool ends_connection(Step& step, Connection& connection, std::string_view filter) {
+bool ends_connection(Step& step, Connection& connection, std::string& filter) {
+  if (!is_bridge_or_sink(connection.client_id)) filter = expand_queue(std::move(filter));
   if (is_well_formed(filter)) return false;
   refuse(step, connection,
          is_shared(filter) ? ReasonCode::protocol_error : ReasonCode::malformed_packet,
@@ -119,7 +121,7 @@ Subscription subscription_of(const Connection& connection, const mqtt::Subscribe
   const std::uint8_t qos = static_cast<std::uint8_t>(entry.qos);
   subscription.options.qos = std::min(qos, connection.limits->max_qos) & 0x03U;
   const bool of_bridge = connection.bridge && !is_shared(entry.filter);
-  subscription.options.no_local = entry.no_local || of_bridge;
+  subscription.options.no_local = (entry.no_local && !is_shared(entry.filter)) || of_bridge;
   subscription.options.retain_as_published = entry.retain_as_published || of_bridge;
   subscription.options.retain_handling = static_cast<RetainHandling>(entry.retain_handling);
   return subscription;
@@ -251,6 +253,24 @@ void set_bridge_options(Step& step, ConnectionId id, std::string after) {
 
 }  // namespace
 
+void expand_stored_queues(Step& step, SessionId id, const std::string& after) {
+  const Session* const session = step.state.session(id);
+  if (session == nullptr || is_bridge_or_sink(session->client_id)) return;
+  const auto next = session->filters.upper_bound(after);
+  if (next == session->filters.end() || !next->starts_with(kQueuePrefix)) return;
+  const std::string stored = *next;
+  if (const std::string filter = expand_queue(stored); is_well_formed(filter)) {
+    Subscription old = *step.state.subscriptions().find(stored, id);
+    old.options.no_local = false;
+    step.apply(Unsubscribed{id, stored});
+    step.apply(Subscribed{id, filter, encode_options(old.options), old.identifier});
+    step.context.policy.denied.forget(id);
+    if (step.context.clients.connections.of(id) != nullptr) join_group(step, id, filter);
+  }
+  step.context.ongoing.deferred.emplace_back(
+      [id, stored](Step& later) { expand_stored_queues(later, id, stored); });
+}
+
 void resume_bridge(Step& step, const Connection& connection) {
   set_bridge_options(step, connection.id, "");
 }
@@ -258,7 +278,7 @@ void resume_bridge(Step& step, const Connection& connection) {
 void subscribe(Step& step, Connection& connection, mqtt::Subscribe packet) {
   const std::uint32_t identifier =
       packet.properties.number(PropertyId::subscription_identifier).value_or(0);
-  for (const mqtt::SubscribeEntry& entry : packet.entries)
+  for (mqtt::SubscribeEntry& entry : packet.entries)
     if (ends_connection(step, connection, entry.filter)) return;
 
   Subscribing all;
@@ -269,7 +289,7 @@ void subscribe(Step& step, Connection& connection, mqtt::Subscribe packet) {
 }
 
 void unsubscribe(Step& step, Connection& connection, mqtt::Unsubscribe packet) {
-  for (const std::string& filter : packet.filters)
+  for (std::string& filter : packet.filters)
     if (ends_connection(step, connection, filter)) return;
   Subscribing all;
   all.filters = std::move(packet.filters);

@@ -40,5 +40,7 @@ void continue_subscribing(Step& step);
 // became a bridge. A bridge needs both, so that it does not get its own messages back and sees
 // which are retained, but 3.1.1 cannot ask for them. The options are recorded in the log.
 void resume_bridge(Step& step, const Connection& connection);
+// Expands the session's "$queue/" filters beyond `after`, from an earlier version or an import.
+void expand_stored_queues(Step& step, SessionId id, const std::string& after = "$queue/");
 
 }  // namespace tandemq
