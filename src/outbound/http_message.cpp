@@ -149,6 +149,8 @@ Result<std::optional<HttpResponse>> parse_http_response(std::string_view bytes, 
   const Result<Head> head = parse_head(bytes.substr(0, head_end));
   if (!head) return tl::unexpected(head.error());
   const std::string_view rest = bytes.substr(head_end + kHeadEnd.size());
+  if (head->status == 204 && !head->chunked && !head->body_size)  // RFC 9112 section 6.3.
+    return response_of(*head, {}, !rest.empty());
   if (head->chunked) return parse_chunks(*head, rest, ended);
   if (!head->body_size) {
     if (!ended) return std::nullopt;

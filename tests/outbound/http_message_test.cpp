@@ -98,4 +98,8 @@ TEST_CASE("a line of any length is no harm") {
   CHECK(is_refused(line + "\r\n\r\n"));
 }
 
+TEST_CASE("a response with status 204 ends with its head") {
+  CHECK(whole("HTTP/1.1 204 No Content\r\n\r\n").status == 204);
+}
+
 }  // namespace tandemq
