@@ -6,12 +6,36 @@
 #include "access/strict_json.hpp"
 #include "base/fmt.hpp"
 #include "base/json.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 
 #include <iterator>
 #include <utility>
 
 namespace tandemq {
+namespace {
+
+// Translates a response for EMQX ("result") or mosquitto-go-auth ("ok" and "error" in any letter
+// case, or an error as plain text) into our own format. Fails if the status reports an outage.
+Result<StrictJson> translate_login_status(int status, std::string_view body) {
+  const std::string text = to_lower(trim(body));
+  auto parsed = parse_strict_object(text.empty() || text == "ok" || text == "allow" ? "{}" : body);
+  StrictJson response = parsed.value_or(StrictJson::object());
+  const bool decides = status / 100 == 2 || (status / 100 == 4 && status != 408 && status != 429);
+  if (!decides && response["result"] != "deny") return failure("the status is HTTP {}", status);
+  bool allows = status / 100 == 2 && parsed.has_value();
+  for (const auto& member : response.items()) {
+    const std::string key = to_lower(member.key());
+    const StrictJson& value = member.value();
+    if ((key == "result" && value != "allow") || (key == "ok" && value != true)) allows = false;
+    if (key == "error" && !value.is_null() && value != "" && value != false) allows = false;
+  }
+  response["result"] = allows ? "allow" : "deny";
+  response.emplace("reason", fmt::format("HTTP {}{}", status, parsed ? "" : " with an error text"));
+  return response;
+}
+
+}  // namespace
 
 std::string http_login_request(const RemoteLogin& login) {
   return json_text({{"username", login.user_name},
@@ -28,9 +52,12 @@ CheckResult http_login_unavailable(const std::string& reason) {
   return result;
 }
 
-CheckResult parse_http_login_response(const RemoteLogin& login, int status, std::string_view body) {
-  if (status != 200) return http_login_unavailable(fmt::format("it responds with HTTP {}", status));
-  const auto response = parse_strict_object(body);
+CheckResult parse_http_login_response(const RemoteLogin& login, int status, std::string_view body,
+                                      bool status_only) {
+  if (status != 200 && !status_only)
+    return http_login_unavailable(fmt::format("it responds with HTTP {}", status));
+  const auto response =
+      status_only ? translate_login_status(status, body) : parse_strict_object(body);
   if (!response)
     return http_login_unavailable("its response cannot be used: " + response.error().text);
   const std::string* word = text_member(*response, "result");

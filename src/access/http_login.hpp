@@ -2,7 +2,8 @@
 //   {"username":…,"password":…,"clientid":…,"address":"192.0.2.7:50123","listener":"mqtt://…"}
 //   200 {"result":"allow","user":…,"roles":[…]}     user and roles are optional
 //   200 {"result":"deny","reason":…}                reason is optional, and is for the log
-// Any other response means that the login could not be checked.
+// Any other response means that the login could not be checked, unless auth.http_status_only
+// is set. docs/guides/http-login.md lists the responses that are accepted then.
 // HttpLoginCache caches responses under a keyed hash of the request, so no password is stored. An
 // "allow" is cached for a minute, a "deny" only briefly.
 // Pure: the caller supplies the time and the key. Owned by HttpLogins, and used on its thread.
@@ -22,8 +23,9 @@ namespace tandemq {
 
 std::string http_login_request(const RemoteLogin& login);  // Returns the JSON body of the request.
 // Converts the login service's response into a grant or a refusal. An invalid response gives a
-// refusal with `unavailable` set.
-CheckResult parse_http_login_response(const RemoteLogin& login, int status, std::string_view body);
+// refusal with `unavailable` set. `status_only` is auth.http_status_only.
+CheckResult parse_http_login_response(const RemoteLogin& login, int status, std::string_view body,
+                                      bool status_only = false);
 // Returns the result for a login that the service could not check. `reason` is a clause.
 CheckResult http_login_unavailable(const std::string& reason);
 

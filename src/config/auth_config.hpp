@@ -28,6 +28,7 @@ struct AuthConfig {
   std::string http_url;                  // Empty if no authentication service is used.
   std::string http_ca;                   // The path of a PEM file; empty for the system's CAs.
   Milliseconds http_timeout = 2s;
+  bool http_status_only = false;  // Whether the status decides if the body does not deny.
 
   // Returns whether the settings name an identity provider as the source of the token keys.
   [[nodiscard]] bool names_provider() const {

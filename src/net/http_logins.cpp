@@ -64,7 +64,8 @@ void HttpLogins::send_request(const std::shared_ptr<Job>& job) {
         if (!response && response.error().stale_connection && !std::exchange(job->retried, true))
           return send_request(job);
         if (!response) return finish(*job, http_login_unavailable(response.error().reason));
-        finish(*job, parse_http_login_response(login, response->status, response->body));
+        finish(*job, parse_http_login_response(login, response->status, response->body,
+                                               config_.http_status_only));
       });
 }
 

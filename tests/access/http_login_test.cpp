@@ -108,3 +108,29 @@ TEST_CASE("the cache is bounded, the oldest answer goes") {
   CHECK(cache.find("0", kBegin) == nullptr);
   CHECK(cache.find("1", kBegin) != nullptr);
 }
+
+TEST_CASE("a status decides only with auth.http_status_only, and a body that denies wins") {
+  for (int status = 100; status < 600; ++status) {
+    CAPTURE(status);
+    const bool is_success = status / 100 == 2;
+    const bool is_outage = (!is_success && status / 100 != 4) || status == 408 || status == 429;
+    for (const char* const body : {"", "OK\n", "allow", "{}", R"({"Ok":true,"Error":""})"}) {
+      const CheckResult result = parse_http_login_response(kLogin, status, body, true);
+      CHECK(result.granted == is_success);
+      CHECK(result.unavailable == is_outage);
+      CHECK(answered(body, status).unavailable);
+    }
+    for (const char* const body :
+         {"deny", "ignore", "wrong password", "result=deny", "false", R"({"Ok":false})",
+          R"({"result":"ignore"})", R"({"error":"locked"})", R"({"ok":false,"result":"allow"})",
+          R"({"result":"deny")", R"({"ok":false,"ok":true})"}) {
+      const CheckResult result = parse_http_login_response(kLogin, status, body, true);
+      CHECK_FALSE(result.granted);
+      CHECK(result.unavailable == is_outage);
+    }
+    const CheckResult denial =
+        parse_http_login_response(kLogin, status, R"({"result":"deny"})", true);
+    CHECK_FALSE(denial.granted);
+    CHECK_FALSE(denial.unavailable);
+  }
+}

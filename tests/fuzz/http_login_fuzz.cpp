@@ -23,6 +23,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   } else {
     ENSURE(!result.reason.empty() && result.roles.empty(), "a refusal says why");
   }
+  const CheckResult by_status = parse_http_login_response(login, 200, body, true);
+  ENSURE(result.granted || result.unavailable || !by_status.granted, "a body that denies wins");
   ENSURE(!parse_http_login_response(login, 500, body).granted, "an error lets nobody in");
   return 0;
 }

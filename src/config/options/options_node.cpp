@@ -170,6 +170,11 @@ constexpr ConfigOption kNodeOptions[] = {
     {"auth.http_timeout_ms", [](Config& c) -> ConfigField { return &c.auth.http_timeout; },
      number(100, 60'000), kAfterRestart,
      "The timeout for one request to auth.http_url, in milliseconds."},
+    {"auth.http_status_only", [](Config& c) -> ConfigField { return &c.auth.http_status_only; },
+     any(), kAfterRestart,
+     "Whether auth.http_url may respond with only a status, as services for mosquitto-go-auth and "
+     "EMQX do. Status 2xx then allows the login unless the body denies it, and 4xx denies it, "
+     "except for 408 and 429. If false, every status but 200 is a failure of the service."},
 
     {"users.file", [](Config& c) -> ConfigField { return &c.users_file; }, any(), kAfterRestart,
      "A file with one NAME:PASSWORD on each line, for a broker without auth.password_file. The "

@@ -70,6 +70,17 @@ def test_user_and_roles(daemon, tmp_path, version):
             assert [row["user"] for row in rows] == ["device-7"]
 
 
+@rule("a status can decide, and a wrong password is sent only once", BOTH)
+def test_status_only(daemon, version):
+    responses = {"right": (204, b""), "wrong": (401, b""), "locked": (200, b'{"Ok":false}')}
+    with backend(lambda login: responses[login["password"]]) as server:
+        node = daemon(url(server), LONG_TIMEOUT, "--auth.http_status_only=true")
+        for password in responses:
+            reason = 0 if password == "right" else BAD_PASSWORD.get(version, 4)
+            answer_of(node, version, "ann", password, reason)
+        assert [login["password"] for login in server.logins] == list(responses)
+
+
 ALLOW = b'{"result":"allow"}'
 
 

@@ -21,7 +21,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return
         status, body = answer
         self.send_response(status)
-        self.send_header("Content-Length", str(len(body)))
+        if status != 204:
+            self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         with contextlib.suppress(OSError):
             self.wfile.write(body)
