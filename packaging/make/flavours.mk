@@ -61,7 +61,7 @@ link_flags = $(shell for name in $(1); do \
                $(PKG_CONFIG) --libs $$name 2> /dev/null || echo -l$${name/#lib}; done)
 # Debian compiles cpp-httplib. Some systems have only its header, which needs zlib to compress.
 HTTPLIB := $(shell $(PKG_CONFIG) --exists cpp-httplib 2> /dev/null && echo cpp-httplib || echo zlib)
-LIBRARIES := libargon2 rocksdb libssl libcrypto boost_program_options $(HTTPLIB) \
+LIBRARIES := libargon2 libcrypt rocksdb libssl libcrypto boost_program_options $(HTTPLIB) \
              prometheus-cpp-core spdlog fmt sqlite3 libsystemd libxxhash
 OWN_CPPFLAGS := -Isrc -I. -DASIO_STANDALONE -DASIO_SEPARATE_COMPILATION \
                 $(if $(filter zlib,$(HTTPLIB)),-DCPPHTTPLIB_OPENSSL_SUPPORT -DCPPHTTPLIB_ZLIB_SUPPORT) \
@@ -95,8 +95,8 @@ LINK_FLAGS := $(FLAVOUR_FLAGS) -pthread -Wl,--as-needed,-z,now $(if $(SANITIZED)
               $(CXXFLAGS) $(LDFLAGS)
 
 # P is the directory of the linked programs. LINK=static links the same objects for the packages.
-# Those programs need only libraries that every system ships: glibc 2.34, OpenSSL 3 and libsystemd.
-# libcurl is not linked in either mode: see src/outbound/curl_transfer.hpp.
+# Those programs need only libraries that every system ships: glibc 2.34, OpenSSL 3, libxcrypt and
+# libsystemd. libcurl is not linked in either mode: see src/outbound/curl_transfer.hpp.
 ifeq ($(LINK),shared)
   P := $(B)
   LIBS := $(call link_flags,$(LIBRARIES))
@@ -106,7 +106,7 @@ else ifneq ($(and $(filter static,$(LINK)),$(filter release arm64,$(FLAVOUR))),)
   # libsystemd loads the system's lz4 and zstd, which must not bind to our static copies.
   LIBS := $(patsubst %,-l:lib%.a,argon2 rocksdb boost_program_options sqlite3 xxhash snappy lz4 zstd bz2 \
               brotlienc brotlidec brotlicommon z) -Wl,--exclude-libs,liblz4.a:libzstd.a \
-            -lssl -lcrypto -lsystemd
+            -lcrypt -lssl -lcrypto -lsystemd
   LINK_FLAGS += -static-libstdc++ -static-libgcc
   ALLOCATOR := -l:libjemalloc_pic.a
   STATIC := $(B)/obj/packaging/compat.o $(P)/libdebian.a

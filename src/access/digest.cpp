@@ -2,6 +2,7 @@
 
 #include "base/ensure.hpp"
 
+#include <algorithm>
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -41,9 +42,9 @@ std::string hmac(const EVP_MD* kind, std::string_view key, std::string_view data
 }
 
 std::string pbkdf2(const EVP_MD* kind, std::string_view password, std::string_view salt,
-                   std::uint32_t iterations) {
+                   std::uint32_t iterations, std::size_t key_size) {
   Block out{};
-  const int size = EVP_MD_get_size(kind);
+  const int size = static_cast<int>(std::min(key_size, out.size()));
   const char* password_bytes = password.empty() ? "" : password.data();
   const int done = PKCS5_PBKDF2_HMAC(password_bytes, static_cast<int>(password.size()),
                                      bytes_of(salt), static_cast<int>(salt.size()),
@@ -126,13 +127,13 @@ void HmacSha256::Free::operator()(evp_mac_ctx_st* context) const {
 }
 
 std::string pbkdf2_sha256(std::string_view password, std::string_view salt,
-                          std::uint32_t iterations) {
-  return pbkdf2(EVP_sha256(), password, salt, iterations);
+                          std::uint32_t iterations, std::size_t size) {
+  return pbkdf2(EVP_sha256(), password, salt, iterations, size);
 }
 
 std::string pbkdf2_sha512(std::string_view password, std::string_view salt,
-                          std::uint32_t iterations) {
-  return pbkdf2(EVP_sha512(), password, salt, iterations);
+                          std::uint32_t iterations, std::size_t size) {
+  return pbkdf2(EVP_sha512(), password, salt, iterations, size);
 }
 
 bool equal_in_constant_time(std::string_view left, std::string_view right) {

@@ -51,10 +51,11 @@ class HmacSha256 {
 };
 
 // Derives a key with PBKDF2 (RFC 8018). Deliberately slow: about a microsecond per iteration.
+// The key has `size` bytes, but at most 64.
 std::string pbkdf2_sha256(std::string_view password, std::string_view salt,
-                          std::uint32_t iterations);
+                          std::uint32_t iterations, std::size_t size = kSha256Size);
 std::string pbkdf2_sha512(std::string_view password, std::string_view salt,
-                          std::uint32_t iterations);
+                          std::uint32_t iterations, std::size_t size = kSha512Size);
 
 // Returns whether the strings are equal, in a time that does not reveal where they differ.
 bool equal_in_constant_time(std::string_view left, std::string_view right);

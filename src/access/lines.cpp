@@ -61,7 +61,8 @@ LineChangesView changed_lines(std::string_view before, std::string_view after) {
 
 std::size_t find_password_hash(std::string_view text) {
   std::size_t first = std::string_view::npos;
-  for (const std::string_view mark : {"$6$", "$7$", "$argon2id$", "$scram-sha-256$"})
+  for (const std::string_view mark :
+       {"$6$", "$7$", "$argon2id$", "$scram-sha-256$", "$2a$", "$2b$", "$2y$", "PBKDF2$"})
     first = std::min(first, text.find(mark));
   return first;
 }

@@ -9,6 +9,11 @@
 namespace tandemq {
 namespace {
 
+// The name of each PasswordKind, in its order.
+constexpr const char* kPasswordKindNames[] = {"sha512",       "pbkdf2-sha512", "scram-sha-256",
+                                              "argon2id",     "bcrypt",        "pbkdf2-sha256",
+                                              "pbkdf2-sha512"};
+
 // Returns the user name of a valid line, or "" for a blank line or a comment.
 std::string_view user_of_line(std::string_view line) {
   // Trimming every line would take most of the time of an edit.
@@ -61,11 +66,8 @@ std::vector<PasswordUser> users_of_valid_file(std::string_view file) {
   for (LinesView lines(file); lines.next();) {
     std::string_view rest = lines.line();
     const std::string_view user = take_until(rest, ':');
-    take_until(rest, '$');
-    std::string_view kind = take_until(rest, '$');
-    if (kind == "6") kind = "sha512";
-    if (kind == "7") kind = "pbkdf2-sha512";
-    users.push_back({std::string(user), std::string(kind)});
+    users.push_back(
+        {std::string(user), kPasswordKindNames[static_cast<std::size_t>(kind_of_hash(rest))]});
   }
   return users;
 }

@@ -14,7 +14,7 @@ namespace tandemq {
 
 struct PasswordUser {
   std::string name;
-  std::string kind;  // The hash type: "argon2id", "scram-sha-256", "pbkdf2-sha512" or "sha512".
+  std::string kind;  // The hash type, such as "argon2id" or "pbkdf2-sha512".
 };
 
 // Returns the users in the order of the file. Fails if the file is invalid.

@@ -11,9 +11,12 @@
 #include "base/wire.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <optional>
 #include <utility>
 #include <vector>
+
+#include <crypt.h>
 
 namespace tandemq {
 namespace {
@@ -25,6 +28,8 @@ constexpr std::size_t kArgon2HashMin = 16;
 constexpr std::size_t kArgon2HashMax = 64;
 constexpr std::size_t kArgon2HashSize = 32;  // The size of new hashes.
 constexpr std::size_t kUsualSaltSize = 16;
+constexpr std::size_t kBcryptSaltSize = 22;      // Characters.
+constexpr std::uint32_t kBcryptRoundWork = 100;  // The PBKDF2 iterations that take as long.
 
 Result<std::uint32_t> parse_iterations(std::string_view text, std::uint32_t least) {
   const auto value = parse_number<std::uint32_t>(text);
@@ -73,6 +78,54 @@ Result<PasswordEntry> parse_argon2id(std::string_view user,
   return entry;
 }
 
+Result<PasswordEntry> parse_bcrypt(std::string_view user,
+                                   const std::vector<std::string_view>& fields) {
+  if (fields.size() != 3 || fields[2].size() != 53 || !is_alphanumeric_or("./", fields[2]))
+    return failure("a bcrypt hash must have the form $2b$COST$ followed by 53 characters");
+  const auto cost = parse_number<std::uint32_t>(fields[1]);
+  if (!cost || *cost < 4 || *cost > 16)
+    return failure("the bcrypt cost is {}, but must be 04 to 16", in_quotes(fields[1]));
+  const std::string salt(fields[2].substr(0, kBcryptSaltSize));
+  const std::string hash(fields[2].substr(kBcryptSaltSize));
+  const std::uint32_t iterations = kBcryptRoundWork << *cost;
+  return PasswordEntry{std::string(user), PasswordKind::bcrypt, iterations, {}, salt, hash, {}};
+}
+
+std::optional<bool> verify_bcrypt(const PasswordEntry& entry, std::string_view password) {
+  const std::string phrase(password.substr(0, 72));  // bcrypt ignores further bytes.
+  const std::string setting = fmt::format(
+      "$2b${:02}${}", std::countr_zero(entry.iterations / kBcryptRoundWork), entry.salt);
+  crypt_data memory{};
+  const char* const hash = crypt_rn(phrase.c_str(), setting.c_str(), &memory, sizeof memory);
+  if (hash == nullptr) return std::nullopt;
+  return equal_in_constant_time(hash + setting.size(), entry.hash) &&
+         phrase.find('\0') == std::string::npos;  // libxcrypt stops reading at a null byte.
+}
+
+Result<PasswordEntry> parse_go_auth(std::string_view user,
+                                    const std::vector<std::string_view>& fields) {
+  if (fields.size() != 5 || (fields[1] != "sha256" && fields[1] != "sha512"))
+    return failure("the hash must have the form PBKDF2$sha512$ITERATIONS$SALT$HASH, or use sha256");
+  const auto iterations = parse_iterations(fields[2], 1);
+  if (!iterations) return tl::unexpected(iterations.error());
+  const auto hash = parse_bytes(fields[4], "hash", 16, kSha512Size);
+  if (!hash) return tl::unexpected(hash.error());
+  const auto kind =
+      fields[1] == "sha256" ? PasswordKind::go_auth_sha256 : PasswordKind::go_auth_sha512;
+  const std::string salt = decode_base64(fields[3]).value_or(std::string(fields[3]));
+  return PasswordEntry{std::string(user), kind, *iterations, {}, salt, *hash, {}};
+}
+
+// Tries both of mosquitto-go-auth's salt encodings, because a hash does not name its own.
+bool verify_go_auth(const PasswordEntry& entry, std::string_view password) {
+  const auto derive = entry.kind == PasswordKind::go_auth_sha256 ? pbkdf2_sha256 : pbkdf2_sha512;
+  const auto matches_with = [&](std::string_view salt) {
+    return equal_in_constant_time(derive(password, salt, entry.iterations, entry.hash.size()),
+                                  entry.hash);
+  };
+  return matches_with(entry.salt) || matches_with(encode_base64(entry.salt));
+}
+
 // The layout of a hash, as selected by the name after its first '$'.
 struct Head {
   PasswordKind kind;
@@ -93,8 +146,11 @@ Result<PasswordEntry> parse_hash(std::string_view user, std::string_view text) {
   std::vector<std::string_view> fields;
   if (text.starts_with('$')) fields = split(text.substr(1), '$');
   if (!fields.empty() && fields.front() == kArgon2Mark) return parse_argon2id(user, fields);
+  if (text.starts_with("$2a$") || text.starts_with("$2b$") || text.starts_with("$2y$"))
+    return parse_bcrypt(user, fields);
+  if (text.starts_with("PBKDF2$")) return parse_go_auth(user, split(text, '$'));
   const auto head = fields.empty() ? std::nullopt : head_of(fields.front());
-  if (!head) return failure("no hash that begins with $6$, $7$, $argon2id$ or $scram-sha-256$");
+  if (!head) return failure("no hash like $6$, $7$, $argon2id$, $scram-sha-256$, $2b$ or PBKDF2$");
   const std::size_t salt_at = head->iterations_min > 0 ? 2 : 1;
   if (fields.size() != salt_at + (head->has_server_key ? 3U : 2U))
     return failure("the hash has too few or too many parts");
@@ -152,6 +208,14 @@ std::string scram_client_key(std::string_view salted_password) {
 }
 
 }  // namespace
+
+PasswordKind kind_of_hash(std::string_view hash) {
+  if (!take_until(hash, '$').empty())
+    return hash.starts_with("sha256") ? PasswordKind::go_auth_sha256 : PasswordKind::go_auth_sha512;
+  if (hash.starts_with('2')) return PasswordKind::bcrypt;
+  const auto head = head_of(take_until(hash, '$'));
+  return head ? head->kind : PasswordKind::argon2id;
+}
 
 bool is_valid_file_user(std::string_view user) {
   return !user.empty() && is_mqtt_utf8(user) && user.front() != '#' &&
@@ -220,9 +284,7 @@ void PasswordFile::find_shapes(std::string_view text) {
   for (LinesView lines(text); shapes_.size() < counts_.size() && lines.next();) {
     std::string_view rest = lines.line();
     const std::string_view user = take_until(rest, ':');
-    take_until(rest, '$');
-    const auto head = head_of(take_until(rest, '$'));
-    if (shapes_.contains(head ? head->kind : PasswordKind::argon2id)) continue;
+    if (shapes_.contains(kind_of_hash(rest))) continue;
     const PasswordEntry& entry = *find(user);
     shapes_[entry.kind] = {entry.iterations, entry.salt.size(), entry.cost, entry.hash.size()};
   }
@@ -263,6 +325,7 @@ PasswordEntry PasswordFile::decoy(std::string_view user, PasswordKind kind) cons
   entry.cost = shape.cost;
   entry.salt = derived("salt ").substr(0, shape.salt_size);
   entry.hash = derived("hash ").substr(0, shape.hash_size);
+  if (kind == PasswordKind::bcrypt) entry.salt = encode_hex(entry.salt).substr(0, kBcryptSaltSize);
   if (is_scram) entry.server_key = derived("key ").substr(0, kSha256Size);
   return entry;
 }
@@ -278,6 +341,11 @@ std::optional<bool> verify(const PasswordEntry& entry, std::string_view password
       const std::string salted = pbkdf2_sha256(password, entry.salt, entry.iterations);
       return equal_in_constant_time(sha256(scram_client_key(salted)), entry.hash);
     }
+    case PasswordKind::bcrypt:
+      return verify_bcrypt(entry, password);
+    case PasswordKind::go_auth_sha256:
+    case PasswordKind::go_auth_sha512:
+      return verify_go_auth(entry, password);
     case PasswordKind::argon2id: {
       const std::string hash = argon2id(password, entry.salt, entry.cost, entry.hash.size());
       if (hash.empty()) return std::nullopt;

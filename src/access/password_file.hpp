@@ -4,6 +4,8 @@
 //   $7$ITERATIONS$SALT$HASH    Mosquitto 2.x: PBKDF2 with HMAC-SHA-512; only read
 //   $argon2id$v=19$m=KIB,t=PASSES,p=LANES$SALT$HASH      RFC 9106; read and written
 //   $scram-sha-256$ITERATIONS$SALT$STOREDKEY$SERVERKEY   RFC 5803's values; read and written
+//   $2b$COST$SALTHASH          bcrypt, also as $2a$ and $2y$; only read
+//   PBKDF2$sha512$ITERATIONS$SALT$HASH   mosquitto-go-auth, also with sha256; only read
 // SALT, HASH and the keys are in base64, for Argon2id without padding. Does no file I/O. Shared by
 // Access objects and immutable once loaded; any thread.
 #pragma once
@@ -25,14 +27,22 @@
 
 namespace tandemq {
 
-enum class PasswordKind : std::uint8_t { sha512, pbkdf2_sha512, scram_sha_256, argon2id };
+enum class PasswordKind : std::uint8_t {
+  sha512,
+  pbkdf2_sha512,
+  scram_sha_256,
+  argon2id,
+  bcrypt,
+  go_auth_sha256,
+  go_auth_sha512
+};
 
 struct PasswordEntry {
   std::string user;
   PasswordKind kind = PasswordKind::scram_sha_256;
-  std::uint32_t iterations = 0;  // 0 for sha512 and argon2id.
+  std::uint32_t iterations = 0;  // 0 for sha512 and argon2id; the equivalent work for bcrypt.
   Argon2Cost cost;               // For argon2id only.
-  std::string salt;              // Raw bytes, like the two fields below.
+  std::string salt;              // Raw bytes, like the two fields below; text for bcrypt.
   std::string hash;              // The hash, or the StoredKey for scram_sha_256.
   std::string server_key;        // For scram_sha_256 only.
 };
@@ -45,8 +55,8 @@ constexpr std::size_t kPasswordSaltSizeMax = 64;
 // The work of checking each user's password once.
 struct PasswordWork {
   std::uint64_t users = 0;
-  std::uint64_t argon2_kib = 0;  // Memory times passes.
-  std::uint64_t pbkdf2_iterations = 0;
+  std::uint64_t argon2_kib = 0;         // Memory times passes.
+  std::uint64_t pbkdf2_iterations = 0;  // Includes an equivalent for bcrypt.
 };
 
 class PasswordFile {
@@ -99,6 +109,9 @@ class PasswordFile {
   std::string secret_;                            // The seed of decoys.
   PasswordWork work_;
 };
+
+// Returns the kind of the HASH in a valid line.
+PasswordKind kind_of_hash(std::string_view hash);
 
 // Returns whether the name can be written in a line of a password file.
 bool is_valid_file_user(std::string_view user);

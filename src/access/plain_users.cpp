@@ -50,8 +50,8 @@ Result<void> add_plain_user(std::string_view entry, PlainUsers& users) {
     return failure("the password begins like a hash, but is not a valid one");
   if (!is_password_hash(password) && looks_like_hash(password))
     return failure(
-        "the password looks like a hash, but only $6$, $7$, $argon2id$ and $scram-sha-256$ "
-        "directly after the colon are supported");
+        "the password looks like a hash, but only $6$, $7$, $argon2id$, $scram-sha-256$, "
+        "$2a$, $2b$, $2y$ and PBKDF2$ directly after the colon are supported");
   if (password == kPlaceholderPassword)
     return failure("the password is the placeholder from the example; choose your own");
   if (!users.emplace(user, password).second) return failure("the user is listed twice");

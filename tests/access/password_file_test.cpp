@@ -1,5 +1,8 @@
 #include "access/password_file.hpp"
 
+#include "access/lines.hpp"
+#include "access/password_edit.hpp"
+
 #include <set>
 #include <string>
 #include <vector>
@@ -183,4 +186,48 @@ TEST_CASE("an empty file has no users and still makes decoys") {
   const PasswordFile file = parsed("");
   CHECK(file.count() == 0);
   CHECK_FALSE(verify(file.decoy("mallory", file.kind_of_decoy("mallory")), "").value());
+}
+
+TEST_CASE("hashes of bcrypt and mosquitto-go-auth accept only their password") {
+  const std::vector<std::pair<std::string, std::string>> hashes = {
+      {"bcrypt", "$2a$04$abcdefghijklmnopqrstuuFmEfrkTQnczNzw475xE2VhDrK1uwJiC"},
+      {"bcrypt", "$2b$04$abcdefghijklmnopqrstuuFmEfrkTQnczNzw475xE2VhDrK1uwJiC"},
+      {"bcrypt", "$2y$04$abcdefghijklmnopqrstuuFmEfrkTQnczNzw475xE2VhDrK1uwJiC"},
+      {"pbkdf2-sha512",
+       "PBKDF2$sha512$10$c2FsdA==$"
+       "q82V+flUt9o5U0DPgltbrrE1gLJAvzwBSb1c2pSqjyNbX40ciQ6F/K2vLsrqq0mNx29jesdM7f3f7BhOLRM0IQ=="},
+      {"pbkdf2-sha512",
+       "PBKDF2$sha512$10$salt$"
+       "q82V+flUt9o5U0DPgltbrrE1gLJAvzwBSb1c2pSqjyM="},
+      {"pbkdf2-sha256",
+       "PBKDF2$sha256$10$c2FsdA==$"
+       "1H80P+3IUJOBkzCpE6kWPxgAWh43TVAMnbWxw/U9RtQ8kDDkXZoy/Q4yEMrmODyQzxORi2W5xK0Lqh95Uk3k2A=="},
+      {"pbkdf2-sha256",
+       "PBKDF2$sha256$10$a salt!$"
+       "sAJ84B+YpbR4lSuSE861yg=="}};
+  for (const auto& sample : hashes) {
+    const std::string line = "ann:" + sample.second;
+    CAPTURE(line);
+    const PasswordFile file = PasswordFile::parse(line).value();
+    const PasswordEntry& entry = *file.find("ann");
+    CHECK(verify(entry, "right").value());
+    for (const std::string& wrong :
+         std::vector<std::string>{"", "righ", std::string("right\0x", 7), std::string(600, 'x')})
+      CHECK_FALSE(verify(entry, wrong).value());
+    const PasswordEntry decoy = file.decoy("nobody", file.kind_of_decoy("nobody"));
+    CHECK(decoy.iterations == entry.iterations);
+    CHECK_FALSE(verify(decoy, "right").value());
+    CHECK(users_of_valid_file(line).at(0).kind == sample.first);
+    CHECK(in_quotes(line) == "'ann:...'");
+    CHECK_FALSE(PasswordFile::parse(line.substr(0, line.size() - 1)).has_value());
+  }
+}
+
+TEST_CASE("bcrypt reads 72 bytes of a password, and its cost is limited") {
+  const std::string tail = "$abcdefghijklmnopqrstuubzadhGtS2zEF.gu0yd0opP6cVzb.e0i";
+  const PasswordFile file = PasswordFile::parse("ann:$2b$04" + tail).value();
+  CHECK(verify(*file.find("ann"), std::string(600, 'x')).value());
+  CHECK_FALSE(verify(*file.find("ann"), std::string(71, 'x')).value());
+  for (const char* const head : {"ann:$2b$03", "ann:$2b$17", "ann:$2b$"})
+    CHECK(error_of(head + tail).find("the bcrypt cost is") != std::string::npos);
 }

@@ -61,7 +61,7 @@ TEST_CASE("two nodes derive the same password file, and hash only what has chang
 
 TEST_CASE("the hash of another program never becomes a password") {
   for (const char* const head :
-       {"PBKDF2$sha512$100000$salt$", "pbkdf2_sha256$600000$salt$", "pbkdf2:sha256:1000$salt$",
+       {"PBKDF2$sha1$100000$salt$", "pbkdf2_sha256$600000$salt$", "pbkdf2:sha256:1000$salt$",
         "$2y$10$", "$1$salt$", "$5$salt$", "$6$salt$", "$apr1$salt$", "$y$j9T$salt$", "$P$",
         "$argon2i$v=19$m=16,t=2,p=1$salt$", "SCRAM-SHA-256$4096:salt$", "{SSHA}", "md5", "*"})
     for (const char* const wrapper : {"", " ", "\"", "!"})

@@ -36,7 +36,8 @@ void check_entry(const PasswordFile& file, std::string_view user, FirstOfKind& f
   const bool is_argon2 = entry->kind == PasswordKind::argon2id;
   const bool is_cheap = is_argon2 ? entry->cost.memory_kib * entry->cost.passes <= kCheapBlocks
                                   : entry->iterations <= kCheapIterations;
-  if (is_cheap) (void)verify(*entry, "password");
+  const bool is_cheap_bcrypt = entry->kind == PasswordKind::bcrypt && entry->iterations <= 1'600;
+  if (is_cheap || is_cheap_bcrypt) (void)verify(*entry, "password");
 }
 
 void check_file(const PasswordFile& file, std::string_view text) {

@@ -25,7 +25,7 @@ UserTotals:
   managed?: text Where to change the users, if config.managed lists the file.
 passwd list: object | UserTotals
   user: text The user name.
-  kind: text The type of the hash: argon2id, scram-sha-256, pbkdf2-sha512 or sha512.
+  kind: text The hash type: argon2id, scram-sha-256, bcrypt, pbkdf2-sha256, pbkdf2-sha512 or sha512.
   clients?: integer The number of its connected clients. A follower leaves it out.
 
 acl test:

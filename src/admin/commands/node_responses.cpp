@@ -153,7 +153,7 @@ Logins:
   cold_start: object The work of checking every password once.
     users: integer The number of users.
     argon2_kib: integer The work for Argon2. In KiB.
-    pbkdf2_iterations: integer The work for PBKDF2.
+    pbkdf2_iterations: integer The work for PBKDF2, and its equivalent for bcrypt.
     threads: integer The number of threads that hash passwords.
   repeated_failure?: object A client that keeps repeating a wrong login.
     client, user, address

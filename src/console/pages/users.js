@@ -8,7 +8,7 @@ import {
 const POLL_MS = 15_000;  // Each list reads the whole password file.
 const NAME_MAX = 80;  // Characters.
 const HASHES = { argon2id: 'Argon2id', 'scram-sha-256': 'SCRAM-SHA-256',
-  'pbkdf2-sha512': 'PBKDF2', sha512: 'SHA-512' };
+  bcrypt: 'bcrypt', 'pbkdf2-sha256': 'PBKDF2', 'pbkdf2-sha512': 'PBKDF2', sha512: 'SHA-512' };
 const METHODS = [['generate', 'Generate one (best for devices)'], ['argon2id', 'Type one'],
   ['scram', 'Type one, for a client that logs in with SCRAM']];
 const STATES = [['', 'All'], ['connected', 'Connected']];

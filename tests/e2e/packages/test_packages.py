@@ -20,7 +20,8 @@ KEPT = ("/etc/.pwd.lock", "/etc/group", "/etc/gshadow", "/etc/passwd", "/etc/sha
         "/var/lib/systemd/")
 # Each system has these, and updates them.
 REQUIRED = {"/bin/sh", "config", "ld-linux-x86-64.so.2", "libc.so.6", "libcrypto.so.3", "libm.so.6",
-            "libcurl.so.4", "libssl.so.3", "libsystemd.so.0", "rpmlib", "rtld", "systemd"}
+            "libcrypt.so.1", "libcurl.so.4", "libssl.so.3", "libsystemd.so.0", "rpmlib", "rtld",
+            "systemd"}
 WITH_REPO = pytest.mark.xdist_group("repo")  # One worker makes it.
 
 

@@ -13,7 +13,8 @@ from support.paths import ROOT
 pytestmark = pytest.mark.xdist_group("static")  # One worker runs make.
 
 # Each system has these and updates them.
-LIBRARIES = {"libc.so.6", "libm.so.6", "libcrypto.so.3", "libssl.so.3", "libsystemd.so.0"}
+LIBRARIES = {"libc.so.6", "libm.so.6", "libcrypto.so.3", "libssl.so.3", "libsystemd.so.0",
+             "libcrypt.so.1"}
 LOADER = re.compile(r"ld-linux-.*\.so\.\d")
 GLIBC_MAX = (2, 34)  # RHEL 9 has it.
 ALLOCATOR = {"aligned_alloc", "calloc", "free", "malloc", "malloc_usable_size", "memalign",
