@@ -2,6 +2,7 @@
 
 #include "access/lines.hpp"
 #include "access/login_memory.hpp"
+#include "access/topic_rules.hpp"
 #include "base/checksum.hpp"
 #include "topic/sparkplug_topic.hpp"
 
@@ -107,6 +108,7 @@ CheckResult PasswordCheck::verify_token(const Token& token) const {
     result.user = std::move(claims->user);
     result.expires_at = claims->expires_at;
     result.roles = std::move(claims->roles);
+    result.topic_rules = std::move(claims->topic_rules);
   }
   return result;
 }
@@ -218,13 +220,17 @@ std::string_view Access::topic_of_dead_letter(std::string_view topic) const {
 
 Verdict Access::check_with(const Acl* acl, const PrincipalView& client, Action action,
                            std::string_view topic) const {
-  if (acl == nullptr || client.is_operator) return {true, 0};
-  Verdict verdict = acl->check(client, action, topic);
+  if ((acl == nullptr && client.topic_rules.empty()) || client.is_operator) return {true, 0};
+  const auto check_topic = [&](std::string_view checked) {
+    return client.topic_rules.empty() ? acl->check(client, action, checked)
+                                      : check_topic_rules(acl, client, action, checked);
+  };
+  Verdict verdict = check_topic(topic);
   if (action != Action::receive) return verdict;
   if (const auto original = topic_of_dead_letter(topic); verdict.allowed && !original.empty())
-    verdict = acl->check(client, action, topic = original);
+    verdict = check_topic(topic = original);
   const std::string_view birth = birth_of_certificate(topic);
-  return verdict.allowed && !birth.empty() ? acl->check(client, action, birth) : verdict;
+  return verdict.allowed && !birth.empty() ? check_topic(birth) : verdict;
 }
 
 Verdict Access::check(const PrincipalView& client, Action action, std::string_view topic) const {
@@ -256,7 +262,7 @@ bool Access::may_while_offline(const PrincipalView& client, Action action,
                                std::string_view topic) const {
   return std::any_of(offline_rules_.begin(), offline_rules_.end(), [&](const Acl* acl) {
     const Verdict verdict = check_with(acl, client, action, topic);
-    return verdict.allowed || (verdict.line == 0 && logins_supply_roles());
+    return verdict.allowed || (verdict.line == 0 && !verdict.by_login && logins_supply_roles());
   });
 }
 

@@ -103,8 +103,9 @@ struct CheckResult {
   bool unavailable = false;  // Whether the check itself failed: no HTTP response, or no memory.
   Credential credential = Credential::service;  // The basis of a granted login.
   std::vector<std::string> roles{};             // The ACL roles that a granted login supplies.
-  bool is_guess = true;    // Whether a refusal counts towards auth.max_failures.
-  bool lacks_key = false;  // Whether a token was refused because no key has its kid.
+  bool is_guess = true;       // Whether a refusal counts towards auth.max_failures.
+  bool lacks_key = false;     // Whether a token was refused because no key has its kid.
+  std::string topic_rules{};  // The result of compile_topic_rules().
 };
 
 inline constexpr const char* kWrongPassword = "user name or password is wrong";
@@ -202,7 +203,7 @@ class Access {
   // Returns the cost of checking every user of all password files once.
   [[nodiscard]] PasswordWork password_work() const;
 
-  // Returns whether any listener has an ACL. If none has, clients may do everything.
+  // Returns whether any listener has an ACL. If none has, only topic rules restrict clients.
   [[nodiscard]] bool has_rules() const {
     return rules_differ() || offline_rules_.front() != nullptr;
   }

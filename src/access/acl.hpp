@@ -36,6 +36,7 @@ enum class Action : std::uint8_t { publish, subscribe, receive };
 struct Verdict {
   bool allowed = false;
   std::uint32_t line = 0;  // The line of the deciding rule, or 0 if no rule matched.
+  bool by_login = false;   // Whether the login's topic rules have decided. `line` is 0 then.
 };
 
 // An error or a warning about the text of an ACL file.

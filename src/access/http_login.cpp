@@ -4,6 +4,7 @@
 #include "access/lines.hpp"
 #include "access/role_list.hpp"
 #include "access/strict_json.hpp"
+#include "access/topic_rules.hpp"
 #include "base/fmt.hpp"
 #include "base/json.hpp"
 #include "base/text.hpp"
@@ -82,6 +83,9 @@ CheckResult parse_http_login_response(const RemoteLogin& login, int status, std:
     if (!names) return http_login_unavailable("roles in its response " + names.error().text);
     result.roles = std::move(*names);
   }
+  auto rules = compile_topic_rules(*response);
+  if (!rules) return {false, {}, "auth.http_url: acl cannot be used: " + rules.error().text};
+  result.topic_rules = std::move(*rules);
   result.granted = true;
   return result;
 }

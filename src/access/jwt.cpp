@@ -2,6 +2,7 @@
 
 #include "access/role_list.hpp"
 #include "access/strict_json.hpp"
+#include "access/topic_rules.hpp"
 #include "base/base64.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
@@ -180,6 +181,9 @@ Result<JwtClaims> verify_jwt(std::string_view token, const JwtKeys& keys, const 
     if (!names) return failure("the token's claim auth.jwt_roles_claim " + names.error().text);
     known.roles = std::move(*names);
   }
+  auto topic_rules = compile_topic_rules(*claims);
+  if (!topic_rules) return failure("the token's acl cannot be used: " + topic_rules.error().text);
+  known.topic_rules = std::move(*topic_rules);
   return known;
 }
 

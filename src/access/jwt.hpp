@@ -30,6 +30,7 @@ struct JwtClaims {
   Instant expires_at;  // The time from which the token is refused, including the leeway.
   std::vector<std::string> roles{};  // Empty if the token has no roles claim.
   std::uint64_t signer = 0;          // The fingerprint of the key that signed the token.
+  std::string topic_rules{};         // The compiled claim "acl", or empty.
 };
 
 // Entra ID lists up to 200 groups in a token, and Keycloak names a group by its whole path.

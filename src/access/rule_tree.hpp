@@ -15,6 +15,14 @@
 
 namespace tandemq {
 
+// A set of combinations of QoS and RETAIN flag, one bit each.
+using PacketVariants = std::uint8_t;
+inline constexpr PacketVariants kAllVariants = 0b111'111;
+inline constexpr PacketVariants kRetainedVariants = 0b111'000;
+constexpr PacketVariants packet_variant(auto qos, bool retain) {
+  return static_cast<PacketVariants>((retain ? 8U : 1U) << static_cast<unsigned>(qos));
+}
+
 // The client whose rights are checked. Must not outlive the strings that it refers to.
 struct PrincipalView {
   std::string_view client_id;
@@ -25,6 +33,8 @@ struct PrincipalView {
   bool is_operator = false;
   // The number of the listener whose rules apply, or 0 for the node's rules.
   std::uint16_t listener = 0;
+  std::string_view topic_rules{};          // The login's rules (access/topic_rules.hpp), or empty.
+  PacketVariants variants = kAllVariants;  // The variants of which topic_rules must allow one.
 };
 
 // A transparent hash, so that tables with string keys can be searched with a string_view.

@@ -54,6 +54,7 @@ struct LoginDetails {
   Instant ends_at = Instant::never();  // The time when the token expires.
   std::unique_ptr<ScramServer> scram = nullptr;  // The running AUTH exchange (4.12), or null.
   std::uint32_t authentications = 0;  // The exchanges started, which makes each nonce unique.
+  std::string topic_rules{};          // See access/topic_rules.hpp; empty without rules.
 };
 inline const LoginDetails kNoLoginDetails;
 
@@ -168,8 +169,10 @@ struct Connection {
     if (!allocated_extras) allocated_extras = std::make_unique<ConnectionExtras>();
     return *allocated_extras;
   }
-  [[nodiscard]] PrincipalView identity() const {
-    return {client_id, user_name, login_details().roles, origin->admin, origin->listener_number};
+  [[nodiscard]] PrincipalView identity(PacketVariants variants = kAllVariants) const {
+    const LoginDetails& details = login_details();
+    return {client_id,           user_name, details.roles, origin->admin, origin->listener_number,
+            details.topic_rules, variants};
   }
 };
 

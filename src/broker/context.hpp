@@ -167,6 +167,10 @@ struct Telemetry {
 struct BrokerContext {
   BrokerContext(State& state_, const Config& config, std::shared_ptr<const Access> access);
   ~BrokerContext();
+  // Returns whether an ACL file or the topic rules of a login may restrict any client.
+  [[nodiscard]] bool has_rules() const {
+    return policy.access->has_rules() || logins.has_topic_rules;
+  }
 
   State& state;
   BrokerPolicy policy;

@@ -36,13 +36,14 @@ std::string counted_noun(std::uint64_t count, std::string_view noun) {
 bool append_holder(const BrokerContext& context, const Session& session, std::string& after,
                    std::vector<RightsHolder>& page, std::size_t& weight) {
   const Connection* const connection = context.clients.connections.of(session.id);
-  const PrincipalView client = identity_of(session, connection);
+  const PrincipalView client = identity_of(context.state, session, connection);
   if (client.is_operator) return true;
   RightsHolder& holder = page.emplace_back();
   holder.session = session.id;
   holder.client_id = client.client_id;
   holder.user = client.user;
   holder.roles.assign(client.roles.begin(), client.roles.end());
+  holder.topic_rules = client.topic_rules;
   holder.listener = client.listener;
   holder.connected = connection != nullptr;
   holder.opened_at = session.opened_at;
@@ -118,13 +119,15 @@ void RulePreview::add_published(std::vector<History::TopicRow> rows) {
 }
 
 void RulePreview::add(const RightsHolder& holder) {
-  const PrincipalView client{holder.client_id, holder.user, holder.roles, false, holder.listener};
+  const PrincipalView client{holder.client_id, holder.user,       holder.roles, false,
+                             holder.listener,  holder.topic_rules};
   if (is_late_()) {
     unchecked_ += holder.filters.size();
     return;
   }
   if (!holder.will_topic.empty()) {
-    const PrincipalView author{holder.client_id, holder.will_user};
+    const PrincipalView author{holder.client_id,  holder.will_user, {}, false, 0,
+                               holder.topic_rules};
     if (before_.may_while_offline(author, Action::publish, holder.will_topic) &&
         !after_.may_while_offline(author, Action::publish, holder.will_topic))
       record(RuleEffect::will_refused, holder, {}, holder.will_topic);

@@ -28,6 +28,7 @@ struct RightsHolder {
   std::string client_id;
   std::string user;
   std::vector<std::string> roles;
+  std::string topic_rules;
   std::uint16_t listener = 0;
   bool connected = false;
   Instant opened_at;

@@ -22,7 +22,8 @@ bool acknowledges(const OpenedRecord& record) {
   return !std::ranges::all_of(record.mutations, [](const Mutation& mutation) {
     if (const auto* stored = std::get_if<MessageStored>(&mutation))
       return stored->message->is_will();
-    if (const auto* put = std::get_if<ConfigPut>(&mutation)) return is_presence_note(put->key);
+    if (const auto* put = std::get_if<ConfigPut>(&mutation))
+      return entry_group_of(put->key) != EntryGroup::config;
     return is_one_of<TermStart, SessionResumed, SessionSuspended, SessionEnded, Queued,
                      Acknowledged, Discarded, RetainedSet, RetainedCleared, RetainedProgress,
                      WillSet, WillScheduled, WillCleared, SparkplugNoted>(mutation);

@@ -9,6 +9,7 @@ constexpr char kConfigBlockMark = 'b';
 constexpr char kConfigVersionMark = 'v';
 constexpr std::size_t kConfigBlockKeySize = 1 + 32;
 constexpr std::string_view kPresenceNotePrefix = "bpresence-of-";  // Leaves 160 bits of a hash.
+constexpr std::string_view kLoginNotePrefix = "bthe-login-of";
 constexpr std::string_view kConfigNotePrefix = "bnote-that-belongs-to-no-version";
 static_assert(kConfigNotePrefix.size() + sizeof(ConfigNote) == kConfigBlockKeySize);
 
@@ -45,15 +46,17 @@ std::string config_note_key(ConfigNote note) {
 }
 
 bool is_config_note(std::string_view key) {
-  return key.starts_with(kConfigNotePrefix) || is_presence_note(key);
+  return key.starts_with(kConfigNotePrefix) || entry_group_of(key) != EntryGroup::config;
 }
 
-std::string presence_note_key(std::string_view sha256) {
-  return std::string(kPresenceNotePrefix).append(sha256).substr(0, kConfigBlockKeySize);
+EntryGroup entry_group_of(std::string_view key) {
+  if (key.starts_with(kLoginNotePrefix)) return EntryGroup::login_notes;
+  return key.starts_with(kPresenceNotePrefix) ? EntryGroup::presence_notes : EntryGroup::config;
 }
 
-bool is_presence_note(std::string_view key) {
-  return key.starts_with(kPresenceNotePrefix);
+std::string client_note_key(EntryGroup group, std::string_view sha256) {
+  std::string key(group == EntryGroup::login_notes ? kLoginNotePrefix : kPresenceNotePrefix);
+  return key.append(sha256).substr(0, kConfigBlockKeySize);
 }
 
 ConfigEntries::ConfigEntries(const ConfigSnapshot& snapshot) {

@@ -5,6 +5,7 @@
 
 #include "journal/mutation.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -35,10 +36,18 @@ enum class ConfigNote : char {
 std::string config_note_key(ConfigNote note);
 bool is_config_note(std::string_view key);
 
-// Returns the key of the note that a client is connected, given the hash of its id. There is one
-// for each client (broker/clients/presence.hpp), so State keeps them apart from the configuration.
-std::string presence_note_key(std::string_view sha256);
-bool is_presence_note(std::string_view key);
+// State keeps one ConfigEntries for each group. The notes of clients may be many, so they are kept
+// apart from the configuration, which is copied on the core thread. The groups exist only in
+// memory: the log, the tables and the digests treat all entries alike, as an earlier tandemq does.
+enum class EntryGroup : std::uint8_t {
+  config,
+  login_notes,     // See broker/clients/login_notes.hpp.
+  presence_notes,  // See broker/clients/presence.hpp.
+};
+inline constexpr std::size_t kEntryGroups = 3;
+EntryGroup entry_group_of(std::string_view key);
+// Returns the key of a client's note, given the hash of its id. `group` must not be `config`.
+std::string client_note_key(EntryGroup group, std::string_view sha256);
 
 class ConfigEntries {
  public:
@@ -47,6 +56,7 @@ class ConfigEntries {
 
   void apply(const ConfigPut& put);
 
+  [[nodiscard]] bool empty() const { return entries_.empty(); }
   [[nodiscard]] const ConfigPut* find(std::string_view key) const;  // Null if there is none.
   // Returns the first entry with a greater key, or null.
   [[nodiscard]] const ConfigPut* next_after(std::string_view key) const;

@@ -438,7 +438,7 @@ void State::apply_to(const SparkplugNoted& m) {
 }
 
 void State::apply_to(const ConfigPut& m) {
-  (is_presence_note(m.key) ? presence_notes_ : config_).apply(m);
+  entry_groups_[static_cast<std::size_t>(entry_group_of(m.key))].apply(m);
   if (marks_.config.insert(m.key).second) marks_.single_bytes += m.value.size();
 }
 

@@ -23,6 +23,7 @@
 #include "topic/subscription_index.hpp"
 #include "topic/topic_tree.hpp"
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -120,8 +121,10 @@ class State {
   using SparkplugNotes = std::map<std::string, SparkplugNoted, std::less<>>;  // By topic.
   [[nodiscard]] const SparkplugNotes& sparkplug_notes() const { return sparkplug_notes_; }
   [[nodiscard]] const std::optional<SiteNamed>& site() const { return site_; }
-  [[nodiscard]] const ConfigEntries& config() const { return config_; }
-  [[nodiscard]] const ConfigEntries& presence_notes() const { return presence_notes_; }
+  [[nodiscard]] const ConfigEntries& config() const { return entry_group(EntryGroup::config); }
+  [[nodiscard]] const ConfigEntries& entry_group(EntryGroup group) const {
+    return entry_groups_[static_cast<std::size_t>(group)];
+  }
   // Returns the bridges by name, including removed ones.
   [[nodiscard]] const std::map<std::string, BridgeSet, std::less<>>& bridges() const {
     return bridges_;
@@ -278,8 +281,7 @@ class State {
   SiteMessages site_messages_;
   std::map<std::string, BridgeSet, std::less<>> bridges_;
   SparkplugNotes sparkplug_notes_;
-  ConfigEntries config_;
-  ConfigEntries presence_notes_;
+  std::array<ConfigEntries, kEntryGroups> entry_groups_;
   std::optional<SiteNamed> site_;  // Empty until the first bridge connects.
 
   TableMarks marks_;

@@ -138,7 +138,7 @@ std::uint64_t State::digest() const {
   for (const auto& note : sparkplug_notes_)
     sum.add(kSparkplugNoted, [&](Writer& w) { write_mutation(w, note.second); });
   if (site_) sum.add(kSiteNamed, [&](Writer& w) { write_mutation(w, *site_); });
-  sum.add(config_.digest() + presence_notes_.digest());
+  for (const ConfigEntries& entries : entry_groups_) sum.add(entries.digest());
   return sum.value();
 }
 
@@ -170,7 +170,7 @@ std::uint64_t State::digest(std::size_t first, std::size_t last) const {
     if (site_) w.u64(site_->name);
     if (!sparkplug_notes_.empty()) w.u64(sparkplug_notes_.size());
   });
-  sum.add(config_.digest() + presence_notes_.digest());
+  for (const ConfigEntries& entries : entry_groups_) sum.add(entries.digest());
   return sum.value();
 }
 

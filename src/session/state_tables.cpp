@@ -40,7 +40,7 @@ std::string sparkplug_fields(const State::SparkplugNotes& notes, std::string_vie
 
 void collect_config(const State& state, const std::set<std::string>& keys, TableChanges& changes) {
   for (const std::string& key : keys) {
-    const ConfigEntries& entries = is_presence_note(key) ? state.presence_notes() : state.config();
+    const ConfigEntries& entries = state.entry_group(entry_group_of(key));
     if (const ConfigPut* const put = entries.find(key)) {
       changes.puts.push_back(sealed(Table::bridges, kConfigKey + key, put->value));
     } else {
@@ -244,8 +244,8 @@ void State::mark_all() {
   for (const SiteBlock& block : site_messages_.blocks()) marks_.site_blocks.insert(block.number);
   for (const auto& [name, bridge] : bridges_) marks_.bridges.insert(name);
   if (site_) marks_.bridges.emplace(kSiteKey);
-  for (const auto& put : config_.snapshot()) marks_.config.insert(put->key);
-  for (const auto& put : presence_notes_.snapshot()) marks_.config.insert(put->key);
+  for (const ConfigEntries& entries : entry_groups_)
+    for (const auto& put : entries.snapshot()) marks_.config.insert(put->key);
 }
 
 void State::tables_written() {
@@ -432,7 +432,7 @@ Result<void> State::restore_site_block(ByteView key, Reader& fields) {
 Result<void> State::restore_bridge(ByteView key, Reader& fields) {
   if (key.starts_with(kConfigKey)) {
     if (!is_config_key(key.substr(1))) return inconsistent_fields();
-    ConfigEntries& entries = is_presence_note(key.substr(1)) ? presence_notes_ : config_;
+    ConfigEntries& entries = entry_groups_[static_cast<std::size_t>(entry_group_of(key.substr(1)))];
     entries.apply({std::string(key.substr(1)), std::string(fields.remaining())});
     return {};
   }

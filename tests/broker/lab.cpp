@@ -72,7 +72,8 @@ void Client::take_output(Output& output, const Outputs& outputs) {
 void Client::send(mqtt::Packet packet) {
   // Where no password can be checked, a certificate proves the user name of a test.
   const auto* connect = std::get_if<mqtt::Connect>(&packet);
-  if (connect != nullptr && connect->user_name && lab_.access_->passwords(0) == nullptr)
+  if (connect != nullptr && connect->user_name && lab_.access_->passwords(0) == nullptr &&
+      !lab_.access_->policy().uses_http)
     if (Connection* one = lab_.context().clients.connections.find(id_);
         one && !one->origin->certificate_user())
       one->origin->transport = certified_user(*connect->user_name);

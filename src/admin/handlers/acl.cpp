@@ -257,6 +257,7 @@ struct TestedClient {
   bool is_operator = false;
   std::uint16_t listener = 0;
   std::string login_note{};  // The source of the user, if the client has no session.
+  std::string topic_rules{};
 };
 
 // Takes the user and the roles from the client's last login in the timeline.
@@ -292,13 +293,15 @@ Result<TestedClient> find_tested_client(const AdminContext& admin, const Json& a
     TestedClient client = given;
     const Session* const session = context.state.find_session(client.client_id);
     if (session == nullptr) return client;
-    const PrincipalView login = identity_of(*session, context.clients.connections.of(session->id));
+    const PrincipalView login =
+        identity_of(context.state, *session, context.clients.connections.of(session->id));
     client.listener = login.listener;
     if (!uses_login) return client;
     // A session keeps the user of its last login, but not the roles.
     if (session->connected() || client.user != login.user)
       client.roles.assign(login.roles.begin(), login.roles.end());
     client.user = login.user;
+    client.topic_rules = login.topic_rules;
     client.login_note.clear();
     client.is_operator = login.is_operator;
     return client;
@@ -319,8 +322,8 @@ Result<std::uint16_t> find_listener(const Config& config, std::string_view name)
 
 Json explain_verdict(const Access& access, const Config& config, const TestedClient& tested,
                      Action action, std::string_view topic) {
-  const PrincipalView client{tested.client_id, tested.user, tested.roles, tested.is_operator,
-                             tested.listener};
+  const PrincipalView client{tested.client_id,   tested.user,     tested.roles,
+                             tested.is_operator, tested.listener, tested.topic_rules};
   const Acl* const acl = access.acl(client.listener);
   const Verdict verdict = access.check(client, action, topic);
   Json json{{"allowed", verdict.allowed}};
@@ -330,7 +333,10 @@ Json explain_verdict(const Access& access, const Config& config, const TestedCli
     const std::string& url = config.listeners[client.listener - 1U].url;
     json["listener"] = url.substr(0, url.find('?'));
   }
-  if (acl == nullptr) {
+  if (verdict.by_login) {
+    json["reason"] = fmt::format("The topic rules of the client's login {} it.",
+                                 verdict.allowed ? "allow" : "do not allow");
+  } else if (acl == nullptr) {
     json["reason"] =
         "There is no auth.acl_file: every client may publish and subscribe to everything.";
   } else if (client.is_operator) {

@@ -145,7 +145,9 @@ Json describe(const SparkplugNoted& m) {
 // Only the number: the content has password hashes and keys.
 Json describe(const ConfigPut& m) {
   if (m.key == config_note_key(ConfigNote::provider_keys)) return row_of_type("token keys");
-  if (is_presence_note(m.key)) return row_of_type("note for client events");
+  const EntryGroup group = entry_group_of(m.key);
+  if (group == EntryGroup::login_notes) return row_of_type("topic rules of a login");
+  if (group == EntryGroup::presence_notes) return row_of_type("note for client events");
   if (is_config_note(m.key)) return row_of_type("note about removed users");
   if (m.value.empty()) return row_of_type("old configuration deleted");
   const std::uint64_t version = config_version_of(m.key);

@@ -10,6 +10,7 @@
 #include "broker/clients/ending.hpp"
 #include "broker/clients/expire.hpp"
 #include "broker/clients/leave.hpp"
+#include "broker/clients/login_notes.hpp"
 #include "broker/clients/logins.hpp"
 #include "broker/clients/presence.hpp"
 #include "broker/clients/resume_state.hpp"
@@ -178,6 +179,7 @@ bool open_session(Step& step, Connection& connection) {
   report_connected(step, connection, session != nullptr);
   step.context.clients.connections.bind(connection.session, &connection);
   step.context.policy.denied.forget(connection.session);
+  update_login_note(step, connection);
   step.context.policy.denied.check_large(step, connection.session);
   return session != nullptr;
 }
@@ -193,9 +195,11 @@ bool check_will(Step& step, Connection& connection, mqtt::Connect& packet) {
   const ReasonCode problem = will_error(step.context, *connection.limits, *packet.will);
   // A will outlives its connection, and with it the roles of this login and the listener's rules.
   const Access& access = *step.context.policy.access;
-  const bool denied = (access.logins_supply_roles() || access.rules_differ()) &&
+  const bool denied = (access.logins_supply_roles() || access.rules_differ() ||
+                       !connection.login_details().topic_rules.empty()) &&
                       !connection.origin->admin &&
-                      !authorize(step, connection, Action::publish, topic);
+                      !authorize(step, connection, Action::publish, topic,
+                                 packet_variant(packet.will->qos, packet.will->retain));
   if (problem == ReasonCode::success && !denied) return true;
   // A bridge works without its state topic. Rules of a listener work as in Mosquitto, which drops
   // the will.

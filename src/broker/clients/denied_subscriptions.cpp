@@ -1,5 +1,6 @@
 #include "broker/clients/denied_subscriptions.hpp"
 
+#include "broker/clients/login_notes.hpp"
 #include "broker/step.hpp"
 #include "broker/telemetry/audit.hpp"
 #include "topic/name.hpp"
@@ -20,7 +21,7 @@ void DeniedSubscriptions::check_large(const Step& step, SessionId id) {
 
 const DeniedSubscriptions::Filters* DeniedSubscriptions::of(const Step& step,
                                                             const Session& session) {
-  if (!step.context.policy.access->has_rules()) return nullptr;
+  if (!step.context.has_rules()) return nullptr;
   const std::size_t i = index(session.id);
   if (known_.size() <= i) known_.resize(i + 1);
   if (!known_[i]) {
@@ -37,15 +38,16 @@ const DeniedSubscriptions::Filters* DeniedSubscriptions::of(const Step& step,
   return found == filters_.end() ? nullptr : &found->second;
 }
 
-PrincipalView identity_of(const Session& session, const Connection* connection) {
+PrincipalView identity_of(const State& state, const Session& session,
+                          const Connection* connection) {
   if (connection != nullptr) return connection->identity();
-  return {session.client_id, session.user_name, {}, session.client_id.starts_with(kBridgePrefix)};
+  return offline_identity(state, session.client_id, session.user_name);
 }
 
 bool is_granted(const BrokerContext& context, const Session& session, const Connection* connection,
                 Action action, std::string_view topic) {
-  return context.policy.access->grants(identity_of(session, connection), connection != nullptr,
-                                       action, topic);
+  return context.policy.access->grants(identity_of(context.state, session, connection),
+                                       connection != nullptr, action, topic);
 }
 
 }  // namespace tandemq

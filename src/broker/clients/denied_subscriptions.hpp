@@ -15,6 +15,7 @@
 
 namespace tandemq {
 
+class State;
 class Step;
 struct Connection;
 struct Session;
@@ -41,11 +42,11 @@ class DeniedSubscriptions {
 
 // Returns the identity that the access rules are applied to. `connection` is null while the client
 // is away. The bridges of this broker are exempt from the rules, also while their link is down.
-PrincipalView identity_of(const Session& session, const Connection* connection);
+PrincipalView identity_of(const State& state, const Session& session, const Connection* connection);
 
 // Returns whether the current access rules grant the action to the session. `connection` is null
-// while the client is offline. In that case only a denial for its user counts, because its roles
-// are unknown until its next login. Permissions are checked again at delivery.
+// while the client is offline. In that case only a denial for its user or login counts, because its
+// roles are unknown until its next login. Permissions are checked again at delivery.
 bool is_granted(const BrokerContext& context, const Session& session, const Connection* connection,
                 Action action, std::string_view topic);
 

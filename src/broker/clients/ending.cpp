@@ -2,6 +2,7 @@
 
 #include "broker/clients/connect.hpp"
 #include "broker/clients/leave.hpp"
+#include "broker/clients/login_notes.hpp"
 #include "broker/clients/logins.hpp"
 #include "broker/clients/will.hpp"
 #include "broker/messages/share.hpp"
@@ -38,6 +39,7 @@ void finish(Step& step, const Session& session, DropReason reason) {
   step.context.telemetry.queue_levels.forget(id);
   step.context.ongoing.leaving.waiting.erase(id);
   step.context.backpressure.room_made = true;
+  release_login_note(step, client_id);
   end_will_delay(step, client_id);
 }
 

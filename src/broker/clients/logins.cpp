@@ -346,6 +346,11 @@ void respond_after_check(Step& step, Connection& connection, CheckResult&& resul
   if (!result.roles.empty() || !result.expires_at.is_never())
     connection.login = std::make_unique<LoginDetails>(LoginDetails{
         std::move(result.roles), {}, result.expires_at + step.context.logins.clock_ahead});
+  if (!result.topic_rules.empty()) {
+    if (!connection.login) connection.login = std::make_unique<LoginDetails>();
+    connection.login->topic_rules = std::move(result.topic_rules);
+    step.context.logins.has_topic_rules = true;
+  }
   audit_unknown_roles(step, connection);
   accept(step, connection, {});
 }

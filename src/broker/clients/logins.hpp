@@ -84,6 +84,7 @@ struct Logins {
   LoginMemory known;  // The results of earlier checks.
   LoginQueue held;    // The logins that could not be checked and await a retry.
   LoginThrottle throttle;
+  bool has_topic_rules = false;  // Whether any client has had topic rules under this primary.
   RepeatedLogins repeated;
   Milliseconds clock_ahead{};  // Step::now minus the wall clock, by which tokens expire.
   Instant key_missed_at;       // The arrival of the newest login whose token has an unknown kid.

@@ -71,7 +71,7 @@ void publish_client_event(Step& step, const std::string& client_id, std::string_
 
 // Deletes the note with this key and publishes `disconnected`, if there is such a note.
 void end_presence(Step& step, const std::string& key, std::string_view reason) {
-  const ConfigPut* const note = step.state.presence_notes().find(key);
+  const ConfigPut* const note = step.state.entry_group(EntryGroup::presence_notes).find(key);
   if (note == nullptr) return;
   Reader reader(note->value);
   const std::string client_id(reader.varint_bytes());
@@ -99,7 +99,8 @@ bool review_next_presence(Step& step, PresenceReview& review) {
       announce_connected(step, *connection, connection->origin->opened_at);
     return true;
   }
-  const ConfigPut* const note = step.state.presence_notes().next_after(review.last_key);
+  const ConfigPut* const note =
+      step.state.entry_group(EntryGroup::presence_notes).next_after(review.last_key);
   if (note == nullptr) return false;
   review.last_key = note->key;
   // Every connection has been announced by now, so a connected client's note is current.
@@ -112,7 +113,7 @@ bool review_next_presence(Step& step, PresenceReview& review) {
 
 void announce_connected(Step& step, Connection& connection, Instant connected_at) {
   if (!step.context.policy.config.mqtt.client_events) return;
-  ConfigPut note{presence_note_key(sha256(connection.client_id)), {}};
+  ConfigPut note{client_note_key(EntryGroup::presence_notes, sha256(connection.client_id)), {}};
   end_presence(step, note.key, step.context.presence.reason);
   std::string members = presence_members(step, connection, connected_at);
   Writer writer(note.value);
@@ -129,7 +130,8 @@ void announce_connected(Step& step, Connection& connection, Instant connected_at
 void announce_disconnected(Step& step, const Connection& connection,
                            std::optional<mqtt::ReasonCode> reason) {
   if (connection.announced && step.context.policy.config.mqtt.client_events)
-    end_presence(step, presence_note_key(sha256(connection.client_id)), presence_reason(reason));
+    end_presence(step, client_note_key(EntryGroup::presence_notes, sha256(connection.client_id)),
+                 presence_reason(reason));
 }
 
 void begin_presence_review(Step& step, std::string_view reason) {

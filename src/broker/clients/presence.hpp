@@ -1,7 +1,7 @@
 // Publishes the events of mqtt.client_events, with the topics and fields of EMQX
 // (docs/guides/client-events.md). Core thread.
 //
-// State::presence_notes() has a note for exactly those clients whose last event is `connected`,
+// The State has a presence note for exactly those clients whose last event is `connected`,
 // because an event and the change of its note share a record. So the events of a client id
 // alternate, and any later primary knows which ones are owed. While the setting is off, the notes
 // stay as they are. A note holds the client id and the JSON members that both events have.

@@ -1,6 +1,7 @@
 #include "broker/clients/resume_state.hpp"
 
 #include "broker/bridging/site.hpp"
+#include "broker/clients/login_notes.hpp"
 #include "broker/clients/will.hpp"
 #include "broker/messages/retain.hpp"
 #include "broker/messages/sink_position.hpp"
@@ -105,6 +106,8 @@ void resume_retained(Step& step, StateResumption& resumption, std::size_t budget
 void resume_state(Step& step) {
   // Retained messages need the name before any bridge connects.
   if (step.state.site()) name_site(step, {});
+  step.context.logins.has_topic_rules = !step.state.entry_group(EntryGroup::login_notes).empty();
+  sweep_login_notes(step);
   resume_sparkplug(step);
   begin_waiting_wills(step);
   step.context.ongoing.resumption.emplace();

@@ -4,6 +4,7 @@
 #include "base/excerpt.hpp"
 #include "base/utf8.hpp"
 #include "broker/bridging/site.hpp"
+#include "broker/clients/login_notes.hpp"
 #include "broker/clients/removed_users.hpp"
 #include "broker/messages/retain.hpp"
 #include "broker/messages/route.hpp"
@@ -53,6 +54,7 @@ void set_will(Step& step, Connection& connection, const mqtt::Will& will) {
   set.message = std::make_shared<const Message>(std::move(message));
   step.apply(set);
   connection.will_set = true;
+  update_login_note(step, connection);
 }
 
 void schedule_will(Step& step, std::string_view client_id, Instant at) {
@@ -91,8 +93,8 @@ void note_fate(Step& step, const WillSet& will, Fate fate) {
 // `will` is a copy, because the stored one is removed.
 void drop_will(Step& step, WillSet will, Fate fate) {
   note_fate(step, will, fate);
+  note_dropped_death(step, will);  // Needs the login note, which may end with the will.
   clear_will(step, will.client_id);
-  note_dropped_death(step, will);
 }
 
 const WillSet* will_of(const State& state, const WaitingWills::key_type& key) {
@@ -155,6 +157,7 @@ void publish_will(Step& step, std::string_view client_id) {
   const WillSet will = step.state.wills().find(client_id)->second.will;
   note_fate(step, will,
             is_waiting(step.context, will) ? Fate::published_after_takeover : Fate::published);
+  const bool is_allowed = may_publish_will(step.context, will);  // The login note may end next.
   clear_will(step, will.client_id);
   const auto refuse_will = [&](DropReason reason) {
     step.context.telemetry.wills.back().fate = Fate::refused;
@@ -163,10 +166,7 @@ void publish_will(Step& step, std::string_view client_id) {
   // CONNECT refuses such a will, but a backup may come from anywhere.
   if (is_reserved(will.message->topic)) return refuse_will(DropReason::reserved_topic);
   // If logins have roles, the right was checked with the CONNECT (broker/clients/connect.cpp).
-  // No access rules apply to this broker's own bridges, whose will is their state.
-  if (!will.client_id.starts_with(kBridgePrefix) &&
-      !step.context.policy.access->may_while_offline({will.client_id, will.user_name},
-                                                     Action::publish, will.message->topic)) {
+  if (!is_allowed) {
     audit_will_denied(step, will);
     report_denied(step, will.client_id, Action::publish, will.message->topic);
     return refuse_will(DropReason::not_authorized);
@@ -244,7 +244,8 @@ void clear_will(Step& step, std::string_view client_id) {
   if (const auto found = step.state.wills().find(client_id);
       !waiting.empty() && found != step.state.wills().end())
     waiting.erase(waiting_key(found->second.will));
-  step.apply(std::move(cleared));
+  step.apply(cleared);
+  release_login_note(step, cleared.client_id);
 }
 
 }  // namespace tandemq

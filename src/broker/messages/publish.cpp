@@ -100,8 +100,8 @@ std::optional<Rejection> check_message(const Step& step, const Connection& conne
                      "the topic has a control character (mqtt.allow_control_characters)"};
   if (is_reserved(packet.topic))
     return Rejection{ReasonCode::not_authorized, kReservedTopicError, DropReason::reserved_topic};
-  if (step.context.policy.access->has_rules() &&
-      !authorize(step, connection, Action::publish, packet.topic))
+  if (step.context.has_rules() && !authorize(step, connection, Action::publish, packet.topic,
+                                             packet_variant(packet.qos, packet.retain)))
     return Rejection{ReasonCode::not_authorized, "no right to publish to this topic",
                      DropReason::not_authorized};
   const bool claims_text = !packet.properties.empty() &&

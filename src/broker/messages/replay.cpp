@@ -75,7 +75,7 @@ const Session* replay_session(Step& step, const Message& message,
   if (session == nullptr || !session->persistent)
     return dropped(DropReason::session_ended, "a receiver has no persistent session");
   const Connection* const connection = step.context.clients.connections.of(session->id);
-  if (step.context.policy.access->has_rules() &&
+  if (step.context.has_rules() &&
       !is_granted(step.context, *session, connection, Action::receive, message.topic))
     return dropped(DropReason::not_authorized, "a receiver may not read the topic");
   if (connection != nullptr && !fits(*connection, message, receiver.qos, receiver.subscription_ids))

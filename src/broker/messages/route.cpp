@@ -208,7 +208,7 @@ class MessageRouter {
     target.session = step_.state.session(target.session_id);
     target.connection = context_.clients.connections.of(target.session_id);
     if (target.session->bridge && target.qos == 0) raise_qos(step_, target, taken_.retain);
-    if (!context_.policy.access->has_rules()) return;
+    if (!context_.has_rules()) return;
     narrow(step_, publication_, target);
     if (target.denied ||
         !(target.granted ||

@@ -59,7 +59,7 @@ Availability availability_of(const Step& step, const Subscription& member,
     if (!session.persistent)
       return Availability::not_queued;  // Only a queue in the log can refer to it.
   } else {
-    if (context.policy.access->has_rules() &&
+    if (context.has_rules() &&
         !is_granted(context, session, connection, Action::receive, offer.message->topic))
       return Availability::denied;
     if (connection != nullptr &&

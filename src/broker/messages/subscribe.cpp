@@ -100,7 +100,8 @@ std::optional<FilterRejection> check_filter(const Step& step, const Connection& 
   if (!mqtt.allow_control_characters && has_control_character(entry.filter))
     return FilterRejection{ReasonCode::topic_filter_invalid,
                            "the filter has a control character (mqtt.allow_control_characters)"};
-  if (!authorize(step, connection, Action::subscribe, entry.filter))
+  if (!authorize(step, connection, Action::subscribe, entry.filter,
+                 packet_variant(entry.qos, false)))
     return FilterRejection{ReasonCode::not_authorized, "no right to subscribe to this filter"};
   if (step.context.backpressure.disk_low && session.persistent &&
       !session.filters.contains(entry.filter))

@@ -1,6 +1,7 @@
 #include "broker/sparkplug/sparkplug_takeover.hpp"
 
 #include "base/excerpt.hpp"
+#include "broker/clients/login_notes.hpp"
 #include "broker/clients/removed_users.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/route.hpp"
@@ -105,7 +106,7 @@ void send_deaths(Step& step, const Connection& host, const Subscription& subscri
 
 void request_rebirth(Step& step, const Connection& host, const SparkplugTopic& node) {
   std::string command = node.node_topic("NCMD");
-  if (!step.context.policy.access->may_publish(host.identity(), command)) {
+  if (!step.context.policy.access->may_publish(host.identity(packet_variant(0, false)), command)) {
     step.record_problem({ProblemKind::denied, host.client_id, {}, command, "publish to"});
     return;
   }
@@ -182,9 +183,8 @@ Instant remove_old_notes(Step& step, bool has_host_away) {
 SparkplugTopic permitted_will(const Step& step, const WillSet& will) {
   const Message& message = *will.message;
   const SparkplugTopic topic = parse_sparkplug_will(message.topic, message.payload);
-  const bool is_permitted = topic.type != SparkplugTopic::Type::none &&
-                            step.context.policy.access->may_while_offline(
-                                {will.client_id, will.user_name}, Action::publish, message.topic);
+  const bool is_permitted =
+      topic.type != SparkplugTopic::Type::none && may_publish_will(step.context, will);
   return is_permitted ? topic : SparkplugTopic();
 }
 

@@ -77,7 +77,7 @@ AuditEvent denied_event(const Step& step, const Session& session, Action action,
     event.address = connection->origin->address;
     event.listener = connection->origin->listener.text();
   }
-  const PrincipalView identity = identity_of(session, connection);
+  const PrincipalView identity = identity_of(step.state, session, connection);
   event.rule = step.context.policy.access->check(identity, action, topic).line;
   return event;
 }
@@ -123,8 +123,9 @@ void audit_end(const Step& step, const Connection& connection, std::optional<Rea
 }
 
 bool authorize(const Step& step, const Connection& connection, Action action,
-               std::string_view topic) {
-  const Verdict verdict = step.context.policy.access->check(connection.identity(), action, topic);
+               std::string_view topic, PacketVariants variant) {
+  const Verdict verdict =
+      step.context.policy.access->check(connection.identity(variant), action, topic);
   if (verdict.allowed) return true;
   if (!step.context.telemetry.audit.active()) return false;
   AuditEvent event = audit_event(step, connection,
@@ -132,6 +133,7 @@ bool authorize(const Step& step, const Connection& connection, Action action,
                                                            : AuditEvent::Kind::subscribe_denied);
   event.topic = excerpt(topic);
   event.rule = verdict.line;
+  if (verdict.by_login) event.cause = "the topic rules of its login";
   step.context.telemetry.audit.report(std::move(event));
   return false;
 }

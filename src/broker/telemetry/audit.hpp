@@ -103,7 +103,7 @@ void audit_end(const Step& step, const Connection& connection,
 // Returns whether the client may publish or subscribe to the topic, and reports a denial. Not for
 // Action::receive.
 bool authorize(const Step& step, const Connection& connection, Action action,
-               std::string_view topic);
+               std::string_view topic, PacketVariants variant);
 // Reports a PUBLISH or a will of an MQTT 3 client that was silently dropped, because the protocol
 // has no negative acknowledgement. Reports each client at most once a minute.
 void audit_refused(Step& step, const Connection& connection, std::string_view topic,

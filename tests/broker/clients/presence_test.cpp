@@ -69,7 +69,8 @@ struct PresenceChecker {
         connected.insert(session.client_id);
     });
     CHECK((online == connected));
-    CHECK(lab.state().presence_notes().snapshot().size() == connected.size());
+    CHECK(lab.state().entry_group(EntryGroup::presence_notes).snapshot().size() ==
+          connected.size());
   }
 
   Lab& lab;
@@ -167,7 +168,7 @@ TEST_CASE("a restart between two pages of client events loses and repeats none")
   for (int restarts = 0; restarts < 2; ++restarts) {
     lab.restart();
     lab.advance(0ms);
-    const std::size_t left = lab.state().presence_notes().snapshot().size();
+    const std::size_t left = lab.state().entry_group(EntryGroup::presence_notes).snapshot().size();
     CHECK(left > 0);
     CHECK(left < before);
     before = left;
@@ -179,7 +180,8 @@ TEST_CASE("a restart between two pages of client events loses and repeats none")
 
 TEST_CASE("a lost record with only a presence note has acknowledged nothing") {
   OpenedRecord record;
-  record.mutations.emplace_back(ConfigPut{presence_note_key(std::string(32, 'h')), "note"});
+  record.mutations.emplace_back(
+      ConfigPut{client_note_key(EntryGroup::presence_notes, std::string(32, 'h')), "note"});
   CHECK_FALSE(acknowledges(record));
 }
 
