@@ -36,6 +36,14 @@ Result<StrictJson> translate_login_status(int status, std::string_view body) {
   return response;
 }
 
+// Returns the refusal of a correct password whose restrictions cannot be enforced.
+CheckResult unusable_grant(const std::string& reason) {
+  CheckResult result;
+  result.is_guess = false;
+  result.reason = "auth.http_url: " + reason;
+  return result;
+}
+
 }  // namespace
 
 std::string http_login_request(const RemoteLogin& login) {
@@ -84,7 +92,7 @@ CheckResult parse_http_login_response(const RemoteLogin& login, int status, std:
     result.roles = std::move(*names);
   }
   auto rules = compile_topic_rules(*response);
-  if (!rules) return {false, {}, "auth.http_url: acl cannot be used: " + rules.error().text};
+  if (!rules) return unusable_grant("acl cannot be used: " + rules.error().text);
   result.topic_rules = std::move(*rules);
   result.granted = true;
   return result;

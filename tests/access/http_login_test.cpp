@@ -134,3 +134,13 @@ TEST_CASE("a status decides only with auth.http_status_only, and a body that den
     CHECK_FALSE(denial.unavailable);
   }
 }
+
+TEST_CASE("a restriction that cannot be used refuses the login, and is no guess") {
+  CHECK(answered(R"({"result":"deny","acl":7})").is_guess);
+  for (const char* const member : {R"("acl":7)", R"("acl":null)"}) {
+    const CheckResult result = answered(std::string(R"({"result":"allow",)") + member + "}");
+    CHECK_FALSE(result.granted);
+    CHECK_FALSE(result.unavailable);
+    CHECK_FALSE(result.is_guess);
+  }
+}
