@@ -94,6 +94,13 @@ CheckResult parse_http_login_response(const RemoteLogin& login, int status, std:
   auto rules = compile_topic_rules(*response);
   if (!rules) return unusable_grant("acl cannot be used: " + rules.error().text);
   result.topic_rules = std::move(*rules);
+  if (const auto end = response->find("expire_at"); end != response->end() && !end->is_null()) {
+    constexpr double kExpireAtMax = 1e11;  // A greater number is a time in milliseconds.
+    if (!end->is_number() || end->get<double>() < 0 || end->get<double>() > kExpireAtMax)
+      return unusable_grant("expire_at must be in seconds since 1970, but is " +
+                            tandemq::in_quotes(end->dump()));
+    result.expires_at = Instant{} + Seconds(end->get<std::int64_t>());
+  }
   result.granted = true;
   return result;
 }
@@ -114,7 +121,8 @@ std::string HttpLoginCache::key_of(const RemoteLogin& login) const {
 const CheckResult* HttpLoginCache::find(const std::string& key, Instant now) {
   const auto found = entries_.find(key);
   if (found == entries_.end()) return nullptr;
-  if (now < found->second.until) return &found->second.result;
+  if (now < found->second.until && now < found->second.result.expires_at)
+    return &found->second.result;
   by_age_.erase(found->second.place);
   entries_.erase(found);
   return nullptr;

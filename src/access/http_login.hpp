@@ -1,7 +1,7 @@
 // http_login: the login request that is sent to auth.http_url, and its responses:
 //   {"username":…,"password":…,"clientid":…,"address":"192.0.2.7:50123","listener":"mqtt://…"}
-//   200 {"result":"allow","user":…,"roles":[…],"acl":…}    only result is required
-//   200 {"result":"deny","reason":…}                       reason is optional, and is for the log
+//   200 {"result":"allow","user":…,"roles":[…],"acl":…,"expire_at":…}  only result is required
+//   200 {"result":"deny","reason":…}  reason is optional, and is for the log
 // Any other response means that the login could not be checked, unless auth.http_status_only
 // is set. docs/guides/http-login.md lists the responses that are accepted then.
 // HttpLoginCache caches responses under a keyed hash of the request, so no password is stored. An

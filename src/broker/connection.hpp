@@ -51,7 +51,7 @@ struct Echo {
 struct LoginDetails {
   std::vector<std::string> roles;
   std::string auth_method;             // The Authentication Method of the CONNECT, or empty.
-  Instant ends_at = Instant::never();  // The time when the token expires.
+  Instant ends_at = Instant::never();  // The time when the login expires.
   std::unique_ptr<ScramServer> scram = nullptr;  // The running AUTH exchange (4.12), or null.
   std::uint32_t authentications = 0;  // The exchanges started, which makes each nonce unique.
   std::string topic_rules{};          // See access/topic_rules.hpp; empty without rules.

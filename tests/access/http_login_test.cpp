@@ -137,10 +137,19 @@ TEST_CASE("a status decides only with auth.http_status_only, and a body that den
 
 TEST_CASE("a restriction that cannot be used refuses the login, and is no guess") {
   CHECK(answered(R"({"result":"deny","acl":7})").is_guess);
-  for (const char* const member : {R"("acl":7)", R"("acl":null)"}) {
+  for (const char* const member : {R"("acl":7)", R"("acl":null)", R"("expire_at":"soon")",
+                                   R"("expire_at":-1)", R"("expire_at":1700000000000)"}) {
     const CheckResult result = answered(std::string(R"({"result":"allow",)") + member + "}");
     CHECK_FALSE(result.granted);
     CHECK_FALSE(result.unavailable);
     CHECK_FALSE(result.is_guess);
   }
+}
+
+TEST_CASE("a response is not cached beyond its expire_at") {
+  CHECK(answered(R"({"result":"allow","expire_at":null})").granted);
+  HttpLoginCache cache("key");
+  cache.put("yes", answered(R"({"result":"allow","expire_at":1700000010})"), kBegin);
+  CHECK(cache.find("yes", kBegin + 9s) != nullptr);
+  CHECK(cache.find("yes", kBegin + 10s) == nullptr);
 }

@@ -52,7 +52,8 @@ void check_login(Step& step, Connection& connection) {
   if (connection.phase == ConnectionPhase::verifying) return retry_login(step, connection);
   if (connection.phase != ConnectionPhase::ready) return;
   if (connection.login_details().ends_at > step.now) return watch_login(step, connection);
-  refuse(step, connection, ReasonCode::not_authorized, "the token has expired");
+  refuse(step, connection, ReasonCode::not_authorized,
+         connection.asks_service ? "the login has expired" : "the token has expired");
 }
 
 void check_blocked(Step& step, Connection& connection, const Due& due) {

@@ -341,11 +341,14 @@ void respond_after_check(Step& step, Connection& connection, CheckResult&& resul
     return;
   }
   if (!result.granted) return refuse_after(step, connection, pause, result.reason);
+  const Instant ends_at = result.expires_at + step.context.logins.clock_ahead;
+  if (connection.asks_service && ends_at <= step.now)
+    return refuse_after(step, connection, pause, "auth.http_url: expire_at is in the past");
   connection.user_name = std::move(result.user);
   connection.credential = result.credential;
   if (!result.roles.empty() || !result.expires_at.is_never())
-    connection.login = std::make_unique<LoginDetails>(LoginDetails{
-        std::move(result.roles), {}, result.expires_at + step.context.logins.clock_ahead});
+    connection.login =
+        std::make_unique<LoginDetails>(LoginDetails{std::move(result.roles), {}, ends_at});
   if (!result.topic_rules.empty()) {
     if (!connection.login) connection.login = std::make_unique<LoginDetails>();
     connection.login->topic_rules = std::move(result.topic_rules);

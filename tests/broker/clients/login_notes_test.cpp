@@ -88,3 +88,13 @@ TEST_CASE("the rules of a new login apply to the messages in flight and in the q
   CHECK(second.take<mqtt::Publish>().topic == "a/open");
   CHECK(lab.drops(DropReason::not_authorized) == 2);
 }
+
+TEST_CASE("expire_at ends a connection, and a login that has expired takes over no session") {
+  Lab lab(quiet(), service_policy());
+  Client& client = connect_by_service(lab, v5("pump"), R"("expire_at":1700000010)");
+  CHECK(connect_by_service(lab, v5("pump"), R"("expire_at":1700000000)").closed());
+  lab.advance(9s);
+  CHECK_FALSE(client.closed());
+  lab.advance(2s);
+  CHECK(client.why().ends_with("the login has expired"));
+}
