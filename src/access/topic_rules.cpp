@@ -81,7 +81,7 @@ Result<void> add_rule_topics(std::vector<TopicRule>& rules, TopicRule rule,
     rule.is_literal = text.starts_with("eq ");
     rule.filter = text.substr(rule.is_literal ? 3 : 0);
     if (!topic.is_string() || !is_mqtt_utf8(text) || !is_valid_filter(rule.filter) ||
-        is_shared(rule.filter))
+        is_shared(expand_queue(rule.filter)))
       return failure("{} is not a plain topic filter", in_quotes(text));
     if (!rule.is_literal && !translate_placeholders(rule.filter))
       return failure("{} has an unsupported placeholder", in_quotes(text));

@@ -91,7 +91,8 @@ TEST_CASE("the first matching rule of a random acl array decides") {
 TEST_CASE("an acl that is not understood is an error") {
   for (const char* const acl :
        {"null", "7", "[7]", "[{}]", R"({"read":["a"]})", R"({"pub":[1]})", R"({"pub":["a/#/b"]})",
-        R"({"pub":["${peerhost}"]})", R"({"pub":["a%c3"]})", R"({"sub":["$share/g/a"]})"})
+        R"({"pub":["${peerhost}"]})", R"({"pub":["a%c3"]})", R"({"sub":["$share/g/a"]})",
+        R"({"sub":["$queue/a"]})"})
     CHECK_FALSE(compiled(acl).has_value());
   const std::string head = R"([{"permission":"deny","action":"all","topic":"a",)";
   for (const char* const member :
