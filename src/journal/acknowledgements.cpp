@@ -23,7 +23,8 @@ bool acknowledges(const OpenedRecord& record) {
     if (const auto* stored = std::get_if<MessageStored>(&mutation))
       return stored->message->is_will();
     if (const auto* put = std::get_if<ConfigPut>(&mutation))
-      return entry_group_of(put->key) != EntryGroup::config;
+      return entry_group_of(put->key) != EntryGroup::config ||
+             put->key == config_note_key(ConfigNote::provider_keys);
     return is_one_of<TermStart, SessionResumed, SessionSuspended, SessionEnded, Queued,
                      Acknowledged, Discarded, RetainedSet, RetainedCleared, RetainedProgress,
                      WillSet, WillScheduled, WillCleared, SparkplugNoted>(mutation);

@@ -178,10 +178,13 @@ TEST_CASE("a restart between two pages of client events loses and repeats none")
   checker.expect_true_set();
 }
 
-TEST_CASE("a lost record with only a presence note has acknowledged nothing") {
+TEST_CASE("a lost record with only notes of clients and token keys has acknowledged nothing") {
   OpenedRecord record;
   record.mutations.emplace_back(
       ConfigPut{client_note_key(EntryGroup::presence_notes, std::string(32, 'h')), "note"});
+  record.mutations.emplace_back(
+      ConfigPut{client_note_key(EntryGroup::login_notes, std::string(32, 'h')), "note"});
+  record.mutations.emplace_back(ConfigPut{config_note_key(ConfigNote::provider_keys), "keys"});
   CHECK_FALSE(acknowledges(record));
 }
 
