@@ -45,7 +45,8 @@ bool may_verify(const StrictJson& jwk, SignatureAlgorithm algorithm) {
           std::find(operations->begin(), operations->end(), "verify") != operations->end());
 }
 
-Result<VerifyKey> key_of(const StrictJson& jwk, SignatureAlgorithm algorithm) {
+Result<VerifyKey> key_of(const StrictJson& jwk, SignatureAlgorithm algorithm,
+                         KeyValidation validation) {
   const auto with_two = [&](const char* first, const char* second, auto make) {
     return bytes_member(jwk, first).and_then([&](const std::string& one) {
       return bytes_member(jwk, second).and_then([&](const std::string& two) {
@@ -57,7 +58,9 @@ Result<VerifyKey> key_of(const StrictJson& jwk, SignatureAlgorithm algorithm) {
     case SignatureAlgorithm::hs256:
       return bytes_member(jwk, "k").and_then(VerifyKey::from_secret);
     case SignatureAlgorithm::rs256:
-      return with_two("n", "e", VerifyKey::from_rsa);
+      return with_two("n", "e", [validation](std::string_view n, std::string_view e) {
+        return VerifyKey::from_rsa(n, e, validation);
+      });
     case SignatureAlgorithm::es256:
       return with_two("x", "y", VerifyKey::from_p256);
     case SignatureAlgorithm::eddsa:
@@ -67,13 +70,13 @@ Result<VerifyKey> key_of(const StrictJson& jwk, SignatureAlgorithm algorithm) {
 }
 
 // Adds the key of a JWK to `keys`, unless it is for another purpose or algorithm.
-Result<void> add_jwk(const StrictJson& jwk, JwtKeys& keys) {
+Result<void> add_jwk(const StrictJson& jwk, JwtKeys& keys, KeyValidation validation) {
   if (!jwk.is_object()) return failure("it is not a JSON object");
   const auto algorithm = algorithm_of(jwk);
   if (!algorithm || !may_verify(jwk, *algorithm)) return {};
   if (jwk.contains("kid") && text_member(jwk, "kid") == nullptr)
     return failure("its kid is not a string");
-  auto key = key_of(jwk, *algorithm);
+  auto key = key_of(jwk, *algorithm, validation);
   if (!key) return tl::unexpected(std::move(key.error()));
   const std::string* id = text_member(jwk, "kid");
   keys.push_back({id == nullptr ? std::string() : *id, std::move(*key)});
@@ -91,7 +94,7 @@ Result<JwtKeys> parse_jwks(std::string_view text) {
   std::size_t number = 0;
   for (const StrictJson& jwk : all) {
     ++number;
-    if (const auto added = add_jwk(jwk, keys); !added)
+    if (const auto added = add_jwk(jwk, keys, KeyValidation::needed); !added)
       return failure("key {} of the JWK Set: {}.", number, added.error().text);
   }
   return keys;
@@ -137,7 +140,7 @@ Result<JwtKeys> parse_jwt_keys(std::string_view text) {
   return keys;
 }
 
-Result<PublishedKeys> parse_published_keys(std::string_view text) {
+Result<PublishedKeys> parse_published_keys(std::string_view text, KeyValidation validation) {
   const auto set = parse_strict_object(text);
   if (!set) return tl::unexpected(set.error());
   const auto list = set->find("keys");
@@ -148,7 +151,7 @@ Result<PublishedKeys> parse_published_keys(std::string_view text) {
     const std::size_t before = published.keys.size();
     if (jwk.contains("k") || jwk.contains("d")) {
       published.fault = "a key is skipped: its secret is published";
-    } else if (const auto added = add_jwk(jwk, published.keys); !added) {
+    } else if (const auto added = add_jwk(jwk, published.keys, validation); !added) {
       published.fault = "a key is skipped: " + added.error().text;
     }
     if (published.keys.size() == before) continue;

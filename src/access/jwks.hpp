@@ -37,6 +37,7 @@ struct PublishedKeys {
 
 // Parses the JWK Set of an identity provider. Skips secrets and private keys, which anybody could
 // have read, and invalid keys (RFC 7517 section 5). Fails if no key or too many keys remain.
-Result<PublishedKeys> parse_published_keys(std::string_view text);
+Result<PublishedKeys> parse_published_keys(std::string_view text,
+                                           KeyValidation validation = KeyValidation::needed);
 
 }  // namespace tandemq

@@ -122,7 +122,8 @@ Result<VerifyKey> VerifyKey::from_pem_block(std::string_view block) {
   return from_handle(Handle(PEM_read_bio_PUBKEY(bio.get(), nullptr, no_password, nullptr)));
 }
 
-Result<VerifyKey> VerifyKey::from_rsa(std::string_view modulus, std::string_view exponent) {
+Result<VerifyKey> VerifyKey::from_rsa(std::string_view modulus, std::string_view exponent,
+                                      KeyValidation validation) {
   const BigNumber n = big_number(modulus);
   const BigNumber e = big_number(exponent);
   const ParamBuilder builder(OSSL_PARAM_BLD_new());
@@ -131,7 +132,7 @@ Result<VerifyKey> VerifyKey::from_rsa(std::string_view modulus, std::string_view
                      OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_E, e.get()) == 1;
   ENSURE(built, "OpenSSL has memory for an RSA key");
   const Params params(OSSL_PARAM_BLD_to_param(builder.get()));
-  return from_handle(Handle(key_from("RSA", params.get())));
+  return from_handle(Handle(key_from("RSA", params.get())), validation);
 }
 
 Result<VerifyKey> VerifyKey::from_p256(std::string_view x, std::string_view y) {
@@ -152,9 +153,10 @@ Result<VerifyKey> VerifyKey::from_ed25519(std::string_view x) {
       Handle(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, octets_of(x), x.size())));
 }
 
-Result<VerifyKey> VerifyKey::from_handle(Handle key) {
+Result<VerifyKey> VerifyKey::from_handle(Handle key, KeyValidation validation) {
   const KeyContext context(key ? EVP_PKEY_CTX_new_from_pkey(nullptr, key.get(), nullptr) : nullptr);
-  const bool sound = context != nullptr && EVP_PKEY_public_check(context.get()) == 1;
+  const bool sound = context != nullptr && (validation == KeyValidation::passed ||
+                                            EVP_PKEY_public_check(context.get()) == 1);
   ERR_clear_error();
   if (!sound) return failure("this is not a valid public key");
   VerifyKey out;

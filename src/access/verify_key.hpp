@@ -26,13 +26,17 @@ std::optional<SignatureAlgorithm> signature_algorithm(std::string_view name);
 constexpr std::size_t kSigningSecretSizeMin = 32;
 constexpr int kRsaBitsMin = 2'048;
 
+// Validating an RSA key takes milliseconds, and is skipped for a key that has passed before.
+enum class KeyValidation : std::uint8_t { needed, passed };
+
 class VerifyKey {
  public:
   static Result<VerifyKey> from_secret(std::string secret);
   // Returns one key for each PEM block. Fails unless every block is a valid public key.
   static Result<std::vector<VerifyKey>> from_pem(std::string_view text);
   // Builds an RS256 key from a JWK's decoded n and e. Fails if the key is invalid or weak.
-  static Result<VerifyKey> from_rsa(std::string_view modulus, std::string_view exponent);
+  static Result<VerifyKey> from_rsa(std::string_view modulus, std::string_view exponent,
+                                    KeyValidation validation = KeyValidation::needed);
   // Builds an ES256 key from a JWK's decoded x and y, of 32 bytes each. Fails if it is invalid.
   static Result<VerifyKey> from_p256(std::string_view x, std::string_view y);
   // Builds an EdDSA key from a JWK's decoded x. Fails if the key is invalid.
@@ -53,7 +57,8 @@ class VerifyKey {
   using Handle = std::unique_ptr<evp_pkey_st, Free>;
 
   VerifyKey() = default;
-  static Result<VerifyKey> from_handle(Handle key);
+  static Result<VerifyKey> from_handle(Handle key,
+                                       KeyValidation validation = KeyValidation::needed);
   static Result<VerifyKey> from_pem_block(std::string_view block);
 
   SignatureAlgorithm algorithm_ = SignatureAlgorithm::hs256;

@@ -55,7 +55,9 @@ Result<std::string> discover_keys_url(const AuthConfig& auth) {
 Result<PublishedKeys> fetch_provider_keys(const AuthConfig& auth) {
   const auto url = discover_keys_url(auth);
   if (!url) return failure("the discovery document: " + url.error().text);
-  auto keys = download_document(*url, auth.http_ca).and_then(parse_published_keys);
+  auto keys = download_document(*url, auth.http_ca).and_then([](const std::string& text) {
+    return parse_published_keys(text);
+  });
   if (!keys) return failure("the key set: " + keys.error().text);
   return keys;
 }

@@ -17,7 +17,7 @@ constexpr std::string_view kProviderSubject = "provider";
 }  // namespace
 
 ProviderKeys::~ProviderKeys() {
-  if (!thread_.joinable() || has_finished(loading_) || has_finished(fetching_)) return;
+  if (!thread_.joinable() || has_fetched()) return;
   thread_.detach();
   skip_exit_handlers();
 }
@@ -31,42 +31,30 @@ std::string_view ProviderKeys::stored() const {
   return put == nullptr ? std::string_view() : put->value;
 }
 
-std::shared_ptr<const Access> ProviderKeys::access() const {
-  if (!settings_.config.auth.fetches_keys() || note_ != stored() || !note_.starts_with(source()))
+std::shared_ptr<const Access> ProviderKeys::access() {
+  load();
+  if (!settings_.config.auth.fetches_keys() || !note_.starts_with(source()))
     return settings_.access;
   Policy policy = settings_.access->policy();
   policy.tokens = std::make_shared<const TokenRules>(TokenRules{keys_, policy.tokens->policy});
   return std::make_shared<const Access>(std::move(policy));
 }
 
-std::future<Result<PublishedKeys>> ProviderKeys::start(Job job) {
-  auto result = job.get_future();
-  thread_ = std::thread([run = std::move(job)]() mutable {
-    name_thread("token-keys");
-    run();
-  });
-  return result;
-}
-
-bool ProviderKeys::has_finished(const std::future<Result<PublishedKeys>>& job) {
-  if (!job.valid() || job.wait_for(0s) != std::future_status::ready) return false;
+bool ProviderKeys::has_fetched() {
+  if (!fetching_.valid() || fetching_.wait_for(0s) != std::future_status::ready) return false;
   thread_.join();
   return true;
 }
 
-bool ProviderKeys::load() {
-  const bool is_loaded = has_finished(loading_);
-  if (is_loaded) keys_ = loading_.get().value_or(PublishedKeys()).keys;
-  if (thread_.joinable() || note_ == stored()) return is_loaded;
+void ProviderKeys::load() {
+  if (note_ == stored()) return;
   note_ = stored();
-  keys_.clear();
-  loading_ = start(
-      Job([text = note_.substr(note_.find('\n') + 1)] { return parse_published_keys(text); }));
-  return false;
+  const std::string text = note_.substr(note_.find('\n') + 1);
+  keys_ = parse_published_keys(text, KeyValidation::passed).value_or(PublishedKeys()).keys;
 }
 
 bool ProviderKeys::record_fetch(Step& step) {
-  if (!has_finished(fetching_)) return false;
+  if (!has_fetched()) return false;
   Result<PublishedKeys> fetched = fetching_.get();
   if (fetch_source_ != source() || !settings_.config.auth.fetches_keys()) return false;
   fault_ = fetched ? fetched->fault : fetched.error().text;
@@ -87,7 +75,7 @@ bool ProviderKeys::record_fetch(Step& step) {
 
 void ProviderKeys::poll(Primary& primary, Instant now) {
   Step step(primary.broker().context(), now, primary.effects());
-  if (record_fetch(step) || load()) {
+  if (record_fetch(step)) {
     primary.broker().replace_users(access());
     revoke_logins(step, [this](RevocationCounts counts) {
       if (counts.disconnected > 0)
@@ -109,7 +97,12 @@ void ProviderKeys::poll(Primary& primary, Instant now) {
   is_requested_ = false;
   fetch_began_at_ = now;
   fetch_source_ = source();
-  fetching_ = start(Job([auth = settings_.config.auth] { return fetch_provider_keys(auth); }));
+  std::packaged_task<Result<PublishedKeys>()> job([auth = settings_.config.auth] {
+    name_thread("token-keys");
+    return fetch_provider_keys(auth);
+  });
+  fetching_ = job.get_future();
+  thread_ = std::thread(std::move(job));
 }
 
 }  // namespace tandemq

@@ -1,6 +1,6 @@
 // ProviderKeys keeps the keys of an identity provider in the log and in the broker's Access
-// (docs/guides/jwt.md). Only a primary fetches them. A thread runs each fetch, and also parses the
-// stored keys, because validating an RSA key takes milliseconds. Owned by Node; core thread.
+// (docs/guides/jwt.md). Only a primary fetches them. A thread runs each fetch, and validates the
+// keys. Owned by Node; core thread.
 //
 // ConfigNote::provider_keys holds the line "ISSUER KEYS_URL" and a JWK Set, which is used only
 // while the settings match that line. The note belongs to no version of the configuration, so a
@@ -27,39 +27,34 @@ class ProviderKeys {
   ~ProviderKeys();  // Does not wait for a fetch.
 
   // Returns the Access of the settings, with the provider's keys if they apply.
-  [[nodiscard]] std::shared_ptr<const Access> access() const;
+  [[nodiscard]] std::shared_ptr<const Access> access();
   // Requests a fetch as soon as the rate limit allows one.
   void fetch_soon() { is_requested_ = true; }
-  // Parses the stored keys in the background if they have changed. Returns true when new keys are
-  // ready. A standby calls this periodically, so that it has the keys at a takeover.
-  bool load();
+  // Parses the stored keys if they have changed. A standby calls this to prepare for a takeover.
+  void load();
   // Starts a fetch if one is due, applies a finished one, and reports the problem token_keys. Call
   // it twice a second, but only while the log may grow.
   void poll(Primary& primary, Instant now);
 
  private:
-  using Job = std::packaged_task<Result<PublishedKeys>()>;
-
   [[nodiscard]] std::string source() const;       // Returns the note's first line for the settings.
   [[nodiscard]] std::string_view stored() const;  // Returns the note, or "".
-  std::future<Result<PublishedKeys>> start(Job job);
-  // Returns whether the job has finished, and then joins its thread.
-  bool has_finished(const std::future<Result<PublishedKeys>>& job);
+  // Returns whether a fetch has finished, and then joins its thread.
+  bool has_fetched();
   // Stores the result of a finished fetch. Returns true if the keys have changed.
   bool record_fetch(Step& step);
 
   const NodeSettings& settings_;
   const ConfigEntries& entries_;
   Logger& log_;
-  std::string note_;  // The note that keys_ come from, or that is being parsed.
+  std::string note_;  // The note that keys_ come from.
   JwtKeys keys_;
   std::string fetch_source_;  // The source() of the last fetch.
   Instant fetch_began_at_;
   std::string fault_;  // The error of the last fetch, or empty.
   bool is_requested_ = false;
-  std::future<Result<PublishedKeys>> loading_;
   std::future<Result<PublishedKeys>> fetching_;
-  std::thread thread_;  // The thread of the one job that is running.
+  std::thread thread_;  // The thread of the fetch that is running.
 };
 
 }  // namespace tandemq

@@ -132,6 +132,9 @@ TEST_CASE("a provider's key set yields only valid public keys, in a form that ig
   const PublishedKeys both = parse_list(first + "," + second).value();
   CHECK(both.fault.empty());
   CHECK(parse_published_keys(both.text).value().keys.size() == 2);
+  const PublishedKeys rsa = parse_list(first).value();
+  const PublishedKeys stored = parse_published_keys(rsa.text, KeyValidation::passed).value();
+  CHECK(stored.keys.at(0).key.fingerprint() == rsa.keys.at(0).key.fingerprint());
   const std::vector<std::string> unusable = {secret_jwk(), "7", R"({"kty":"RSA"})",
                                              Signer::ed25519().jwk(R"("d":"AA",)")};
   for (const std::string& jwk : unusable) {

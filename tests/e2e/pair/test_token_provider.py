@@ -14,6 +14,7 @@ from support import wire
 from support.client import TIMEOUT_S, unique
 from support.ctl import ctl_of
 from support.logins import written
+from support.monitoring import metrics, value
 from support.paths import ROOT
 from support.ports import free_port, is_listening
 from support.tokens import AUDIENCE, Key, key_set
@@ -148,3 +149,17 @@ def test_a_discovery_document_is_checked(daemon, tmp_path, web, suffix, cause):
     written(tmp_path / ".well-known/openid-configuration",
             json.dumps({"issuer": web.url + suffix, "jwks_uri": f"file://{keys}"}))
     await_fault(daemon(*TOKENS_ONLY, f"--auth.jwt_issuer={web.url}"), cause)
+
+
+def test_the_first_login_after_a_crash_needs_no_second_attempt(daemon, tmp_path, web):
+    key = Key(tmp_path, "RS256")
+    path, token = key_set(tmp_path / "keys", key), key.token()
+    broker = daemon(*TOKENS_ONLY, "--admin.http=127.0.0.1:0", f"--auth.jwt_keys_url={web.url}/keys")
+    with broker.connected(password=token) as client:
+        client.publish("line/1", b"x", 1, retain=True)
+    path.unlink()
+    broker.restart()
+    with broker.connected(password=token) as client:
+        assert value(metrics(broker), "tandemq_logins_checked_total") == 1
+        ctl_of(broker).text("config", "reload")
+        client.ping()
