@@ -172,12 +172,15 @@ class Checker {
     const std::string& url = discovers ? auth.jwt_issuer : auth.jwt_keys_url;
     const std::string setting =
         fmt::format("{} = '{}'", discovers ? "auth.jwt_issuer" : "auth.jwt_keys_url", url);
+    // Earlier versions ignored an issuer without keys, and their configurations must still start.
+    const auto unusable = [&](const std::string& cause) {
+      if (discovers) return warning(setting + cause + "; until then, no token is accepted");
+      error(setting + cause);
+    };
     if (auth.jwt_audience.empty())
-      error(setting +
-            " needs auth.jwt_audience, or the token of any application would log in: set the "
-            "audience first");
+      unusable(" needs auth.jwt_audience to exclude the tokens of other applications: set it");
     const auto server = parse_web_url(url);
-    if (!server) error(setting + " is not a URL: use https://HOST/PATH");
+    if (!server) unusable(" is not a URL: use https://HOST/PATH");
     if (server && !server->tls && !is_loopback(server->address.host))
       warning(setting + " lets anybody on the network replace the token keys: use https://");
   }

@@ -127,7 +127,8 @@ TEST_CASE("the keys of a provider need an audience and a URL") {
   for (const auto setting : {&AuthConfig::jwt_issuer, &AuthConfig::jwt_keys_url}) {
     Config config = config_with({"mqtt://localhost"});
     config.auth.*setting = "https://id.example/";
-    CHECK(report(config).starts_with("error: "));
+    const bool is_new_setting = setting == &AuthConfig::jwt_keys_url;
+    CHECK(any_error(check_config(config)) == is_new_setting);
     CHECK(report(config).find("needs auth.jwt_audience") != std::string::npos);
     CHECK_FALSE(config.auth.accepts_tokens());
     config.auth.jwt_audience = "broker";
@@ -136,6 +137,7 @@ TEST_CASE("the keys of a provider need an audience and a URL") {
     CHECK(report(config).starts_with("warning: "));
     config.auth.*setting = "https://id example/";
     CHECK(report(config).find("is not a URL") != std::string::npos);
+    CHECK(any_error(check_config(config)) == is_new_setting);
   }
 }
 

@@ -163,3 +163,12 @@ def test_the_first_login_after_a_crash_needs_no_second_attempt(daemon, tmp_path,
         assert value(metrics(broker), "tandemq_logins_checked_total") == 1
         ctl_of(broker).text("config", "reload")
         client.ping()
+
+
+def test_an_issuer_without_an_audience_starts_and_admits_nobody(daemon, tmp_path, web):
+    broker = daemon("--auth.anonymous=false", f"--auth.jwt_issuer={web.url}")
+    broker.await_text("needs auth.jwt_audience")
+    token = Key(tmp_path, "ES256").token(iss=web.url, aud=None)
+    with broker.client() as client:
+        client.connect(password=token, reason=NOT_AUTHORIZED)
+    assert not web.requests
