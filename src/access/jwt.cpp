@@ -134,8 +134,10 @@ const StrictJson* find_claim(const StrictJson& object, const std::string& path) 
 Result<std::vector<std::string>> claimed_roles(const StrictJson& claims, const std::string& claim) {
   if (const StrictJson* roles = find_claim(claims, claim))
     return parse_role_list(*roles, kJwtRolesMax, kJwtRoleNameSizeMax);
-  // Entra ID replaces a long list with a link (OpenID Connect Core 5.6.2). Roles can deny access.
-  if (find_claim(claims, "_claim_names." + claim) != nullptr)
+  // Entra ID replaces a long list with a link (OpenID Connect Core 5.6.2), or with hasgroups in the
+  // implicit flow. Roles can deny access.
+  if (find_claim(claims, "_claim_names." + claim) != nullptr ||
+      (claim == "groups" && claims.contains("hasgroups")))
     return failure("was left out by the provider, probably because the user has too many groups");
   return std::vector<std::string>();
 }

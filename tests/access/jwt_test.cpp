@@ -274,6 +274,9 @@ TEST_CASE("the roles of a token are those of auth.jwt_roles_claim, and a bad lis
   std::string groups = R"(,"roles":["first")";
   for (int i = 1; i < 200; ++i) groups += ",\"" + std::string(70, 'g') + std::to_string(i) + "\"";
   CHECK(roles_of(groups + "]").size() == 200);
+  CHECK(roles_of(R"(,"hasgroups":true)").empty());
+  policy.roles_claim = "groups";
+  CHECK(roles_of(R"(,"hasgroups":true)").at(0).ends_with("too many groups"));
 
   // Each dot is either a part of a name or a step into an object.
   policy.roles_claim = "a.a.a.a";
