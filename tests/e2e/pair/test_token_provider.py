@@ -5,12 +5,14 @@ import functools
 import http.client
 import http.server
 import json
+import ssl
 import subprocess
 import threading
 
 import pytest
 
 from support import wire
+from support.certificates import Authority
 from support.client import TIMEOUT_S, unique
 from support.ctl import ctl_of
 from support.logins import written
@@ -49,8 +51,8 @@ def issued_token(port, audience=AUDIENCE):
         return json.load(connection.getresponse())["access_token"]
 
 
-@pytest.fixture
-def web(tmp_path):
+@contextlib.contextmanager
+def web_server(tmp_path, certificate=None):
     """A web server for the files in tmp_path, with its `url` and a list of its `requests`."""
 
     class Handler(http.server.SimpleHTTPRequestHandler):
@@ -60,9 +62,20 @@ def web(tmp_path):
     handler = functools.partial(Handler, directory=tmp_path)
     with http.server.ThreadingHTTPServer(("127.0.0.1", free_port()), handler) as server:
         server.url, server.requests = f"http://127.0.0.1:{server.server_address[1]}", []
+        if certificate:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(certificate.cert, certificate.key)
+            server.socket = context.wrap_socket(server.socket, server_side=True)
+            server.url = server.url.replace("http:", "https:")
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield server
         server.shutdown()
+
+
+@pytest.fixture
+def web(tmp_path):
+    with web_server(tmp_path) as server:
+        yield server
 
 
 def expect_refused(node, token):
@@ -172,3 +185,28 @@ def test_an_issuer_without_an_audience_starts_and_admits_nobody(daemon, tmp_path
     with broker.client() as client:
         client.connect(password=token, reason=NOT_AUTHORIZED)
     assert not web.requests
+
+
+@pytest.mark.parametrize("fault", ["none", "ca", "name", "downgrade"])
+def test_keys_come_only_from_a_verified_https_server(daemon, tmp_path, web, fault):
+    authority, key = Authority(tmp_path / "ca"), Key(tmp_path, "RS256")
+    certificate = authority.issue("server", "DNS:other" if fault == "name" else "IP:127.0.0.1")
+    trust = [] if fault == "ca" else [f"--auth.http_ca={authority.pem}"]
+    # Keycloak also publishes an encryption key. Entra ID's keys have no alg, and further members.
+    encrypting = {**key.jwk, "kid": "enc", "use": "enc", "alg": "RSA-OAEP"}
+    signing = {**key.jwk, "x5t": key.kid, "x5c": ["AA=="], "issuer": "https://id.example/v2.0"}
+    del signing["alg"]
+    written(tmp_path / "keys", json.dumps({"keys": [encrypting, signing]}))
+    (tmp_path / ".well-known").mkdir()
+    with web_server(tmp_path, certificate) as secure:
+        source = web if fault == "downgrade" else secure
+        written(tmp_path / ".well-known/openid-configuration",
+                json.dumps({"issuer": secure.url, "jwks_uri": f"{source.url}/keys"}))
+        broker = daemon(*TOKENS_ONLY, *trust, f"--auth.jwt_issuer={secure.url}")
+        if fault == "none":
+            token = key.token(iss=secure.url, aud=[AUDIENCE, "account"])
+            broker.connected(password=token).disconnect()
+            assert not broker.problem("token_keys")
+        else:
+            await_fault(broker, "does not use https" if fault == "downgrade" else "certificate")
+            assert "/keys" not in source.requests
