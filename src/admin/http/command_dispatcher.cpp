@@ -18,6 +18,8 @@ namespace {
 constexpr std::string_view kCommandPath = "/v1/";
 constexpr const char* kJsonType = "application/json";
 constexpr const char* kLinesType = "application/x-ndjson";
+constexpr std::string_view kCutOffRow =
+    "{\"error\":\"The list is incomplete, because the session has ended.\"}\n";
 constexpr Seconds kSessionCheckInterval = 3s;
 constexpr std::size_t kMergedStreamsMax = 4;
 
@@ -145,7 +147,8 @@ void CommandDispatcher::respond_merged(HttpConnection& connection, httplib::Resp
       });
     return merge_rows(std::move(streams));
   };
-  const std::string refusal = start_rows(handler, *body, rights.is_still_valid, response);
+  const std::string refusal =
+      start_rows(handler, *body, Command::Response::live, rights.is_still_valid, response);
   if (!refusal.empty()) report_refused(refusal);
 }
 
@@ -236,7 +239,8 @@ std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& ca
   call.is_forwarded = forwards(*command);
   if (command->response != Command::Response::record) {
     const RowsHandler handler = [&](const Json& all) { return open_rows(*command, all, call); };
-    const std::string error = start_rows(handler, *arguments, rights.is_still_valid, response);
+    const std::string error =
+        start_rows(handler, *arguments, command->response, rights.is_still_valid, response);
     return error.empty() ? error : error_for_audit(*command, *arguments, error);
   }
   const Result<Json> record = call.is_forwarded
@@ -259,6 +263,7 @@ Result<RowSource> CommandDispatcher::open_rows(const Command& command, const Jso
 }
 
 std::string CommandDispatcher::start_rows(const RowsHandler& handler, const Json& arguments,
+                                          Command::Response kind,
                                           std::function<bool()> is_still_valid,
                                           httplib::Response& response) {
   const std::shared_ptr<StreamSlot> place = StreamSlot::take(streams_, settings_.streams_max);
@@ -267,25 +272,29 @@ std::string CommandDispatcher::start_rows(const RowsHandler& handler, const Json
                   fmt::format("{} lists and streams are open already.", settings_.streams_max));
   Result<RowSource> source = handler(arguments);
   if (!source) return fail_command(response, source.error());
-  response.set_chunked_content_provider(
-      kLinesType,
-      [this, place, next = std::move(*source), is_still_valid = std::move(is_still_valid),
-       checked_at = std::chrono::steady_clock::now()](std::size_t,
-                                                      httplib::DataSink& sink) mutable {
-        if (settings_.stopping || !sink.is_writable()) return false;
-        if (const auto now = std::chrono::steady_clock::now();
-            is_still_valid && now - checked_at >= kSessionCheckInterval) {
-          if (!is_still_valid()) return sink.done(), true;
-          checked_at = now;
-        }
-        std::vector<Json> rows;
-        const bool more = next(rows);
-        std::string lines;
-        for (const Json& row : rows) lines += json_text(row) + "\n";
-        if (!lines.empty() && !sink.write(lines.data(), lines.size())) return false;
-        if (!more) sink.done();
-        return true;
-      });
+  response.set_chunked_content_provider(kLinesType, [this, place, kind, next = std::move(*source),
+                                                     is_still_valid = std::move(is_still_valid),
+                                                     checked_at = std::chrono::steady_clock::now()](
+                                                        std::size_t,
+                                                        httplib::DataSink& sink) mutable {
+    if (settings_.stopping || !sink.is_writable()) return false;
+    if (const auto now = std::chrono::steady_clock::now();
+        is_still_valid && now - checked_at >= kSessionCheckInterval) {
+      if (!is_still_valid()) {
+        if (kind == Command::Response::rows && !sink.write(kCutOffRow.data(), kCutOffRow.size()))
+          return false;
+        return sink.done(), true;
+      }
+      checked_at = now;
+    }
+    std::vector<Json> rows;
+    const bool more = next(rows);
+    std::string lines;
+    for (const Json& row : rows) lines += json_text(row) + "\n";
+    if (!lines.empty() && !sink.write(lines.data(), lines.size())) return false;
+    if (!more) sink.done();
+    return true;
+  });
   return {};
 }
 

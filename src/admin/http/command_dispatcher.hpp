@@ -73,8 +73,9 @@ class CommandDispatcher {
   Result<RowSource> open_rows(const Command& command, const Json& arguments,
                               const AdminCall& call) const;
   // Calls `handler`, and makes `response` stream its rows. Returns "" on success, or the error
-  // message if the handler fails or too many streams are open.
-  std::string start_rows(const RowsHandler& handler, const Json& arguments,
+  // message if the handler fails or too many streams are open. If the session ends first, a list
+  // ends with an error row, so that it cannot be taken for complete.
+  std::string start_rows(const RowsHandler& handler, const Json& arguments, Command::Response kind,
                          std::function<bool()> is_still_valid, httplib::Response& response);
   // Makes `response` an error with this HTTP status, and returns `message`.
   std::string refuse(httplib::Response& response, int status, const std::string& message) const;

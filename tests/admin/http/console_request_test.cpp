@@ -91,6 +91,11 @@ class ConsoleServed {
                                       return HealthReport{true, true, true, "primary", "It is."};
                                     }};
     callbacks.console = {enter, enter};
+    callbacks.console.sign_on = [](const SignOnHeaders& headers, const std::string& address) {
+      auto session = enter(headers.users.front(), address);
+      if (session) session->sign_on_lifetime = 1s;
+      return session;
+    };
     callbacks.commands = std::move(handlers);
     callbacks.report = [this](AdminCall&& call) {
       const std::lock_guard lock(mutex_);
@@ -433,4 +438,19 @@ TEST_CASE("machines do not wait while all workers of the console check logins") 
   CHECK(client().Get("/metrics"));
   released.count_down();
   for (std::thread& one : browsers) one.join();
+}
+
+TEST_CASE("a list that outlasts its sign-on ends with an error") {
+  CommandHandlers handlers = console_echoes();
+  handlers.rows["clients list"] = [](const Json&) -> Result<RowSource> {
+    return RowSource([](std::vector<Json>& rows) {
+      std::this_thread::sleep_for(kRowsWait);  // A slow list without an end.
+      rows.push_back(Json::object());
+      return true;
+    });
+  };
+  const ConsoleServed served(std::move(handlers));
+  const httplib::Headers proxy = {{"X-Forwarded-User", "viewer"}, {"X-Tandemq", "1"}};
+  const std::string body = served.post("/v1/clients/list", proxy, "{}").body;
+  CHECK(body.ends_with("{\"error\":\"The list is incomplete, because the session has ended.\"}\n"));
 }
