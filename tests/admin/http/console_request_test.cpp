@@ -443,11 +443,7 @@ TEST_CASE("machines do not wait while all workers of the console check logins") 
 TEST_CASE("a list that outlasts its sign-on ends with an error") {
   CommandHandlers handlers = console_echoes();
   handlers.rows["clients list"] = [](const Json&) -> Result<RowSource> {
-    return RowSource([](std::vector<Json>& rows) {
-      std::this_thread::sleep_for(kRowsWait);  // A slow list without an end.
-      rows.push_back(Json::object());
-      return true;
-    });
+    return RowSource([](std::vector<Json>&) { return true; });  // The list never ends.
   };
   const ConsoleServed served(std::move(handlers));
   const httplib::Headers proxy = {{"X-Forwarded-User", "viewer"}, {"X-Tandemq", "1"}};
