@@ -50,10 +50,8 @@ bool is_well_formed(std::string_view filter) {
   return filter.size() <= UINT16_MAX && is_valid_filter(inner, {UINT32_MAX, UINT16_MAX});
 }
 
-// Expands "$queue/", except for bridges and sinks, which match messages with their filters again.
 // Closes the connection and returns true if the filter is malformed, in every version of MQTT.
-bool ends_connection(Step& step, Connection& connection, std::string& filter) {
-  if (!is_bridge_or_sink(connection.client_id)) filter = expand_queue(std::move(filter));
+bool ends_connection(Step& step, Connection& connection, std::string_view filter) {
   if (is_well_formed(filter)) return false;
   refuse(step, connection,
          is_shared(filter) ? ReasonCode::protocol_error : ReasonCode::malformed_packet,
@@ -279,8 +277,12 @@ void resume_bridge(Step& step, const Connection& connection) {
 void subscribe(Step& step, Connection& connection, mqtt::Subscribe packet) {
   const std::uint32_t identifier =
       packet.properties.number(PropertyId::subscription_identifier).value_or(0);
-  for (mqtt::SubscribeEntry& entry : packet.entries)
+  for (mqtt::SubscribeEntry& entry : packet.entries) {
+    // Bridges and sinks match messages with their filters again, so theirs stay as written.
+    if (!is_bridge_or_sink(connection.client_id))
+      entry.filter = expand_queue(std::move(entry.filter));
     if (ends_connection(step, connection, entry.filter)) return;
+  }
 
   Subscribing all;
   all.entries = std::move(packet.entries);
@@ -290,8 +292,10 @@ void subscribe(Step& step, Connection& connection, mqtt::Subscribe packet) {
 }
 
 void unsubscribe(Step& step, Connection& connection, mqtt::Unsubscribe packet) {
-  for (std::string& filter : packet.filters)
+  for (std::string& filter : packet.filters) {
+    if (!is_bridge_or_sink(connection.client_id)) filter = expand_queue(std::move(filter));
     if (ends_connection(step, connection, filter)) return;
+  }
   Subscribing all;
   all.filters = std::move(packet.filters);
   all.ack = {mqtt::PacketType::unsuback, packet.packet_id, {}, {}};
