@@ -70,11 +70,17 @@ ChangeHarm::ChangeHarm(const Config& before, const Config& after,
       after_(after.limits),
       drops_more_(may_drop_more(before, after)),
       cluster_(after.cluster_id),
-      deleted_users_(std::move(deleted_users)) {
+      deleted_users_(std::move(deleted_users)),
+      expiry_before_(before),
+      expiry_after_(after) {
+  const ConfigOption& rules = *find_option("mqtt.message_expiry");
+  changes_expiry_ =
+      expiry_after_.has_rules() && (values_of(before, rules) != values_of(after, rules) ||
+                                    before.mqtt.dead_letter_topic != after.mqtt.dead_letter_topic);
   if (bridges)
     for (const BridgeSettings& bridge : *bridges) bridges_[bridge.name] = bridge;
   is_done_ = !lowers_a_storage_limit(before_, after_) && !drops_more_ && bridges_.empty() &&
-             deleted_users_.empty();
+             deleted_users_.empty() && !changes_expiry_;
 }
 
 void ChangeHarm::Tally::add(std::uint64_t session_messages) {
@@ -83,10 +89,27 @@ void ChangeHarm::Tally::add(std::uint64_t session_messages) {
 }
 
 void ChangeHarm::count_page(const State& state) {
+  // A message that is only on disk always counts, because its topic is unknown.
+  const auto count_expiring = [this](const MessageRef& body) {
+    if (!body || expiry_after_.deadline(*body) < expiry_before_.deadline(*body)) ++expiring_;
+  };
+  std::size_t work = kHarmPageSessions;
+  if (changes_expiry_ && !retained_.done) {
+    std::vector<TopicTree::Found> page;
+    state.retained_topics().walk(retained_, work, page);
+    for (const TopicTree::Found& topic : page) count_expiring(state.retained(topic.value));
+    return;
+  }
   const std::size_t end = std::min(next_session_ + kHarmPageSessions, state.session_slots());
-  for (; next_session_ < end; ++next_session_) {
+  for (; next_session_ < end; ++next_session_, next_sequence_ = 0) {
     const Session* const session = state.session(static_cast<SessionId>(next_session_));
     if (session == nullptr || !session->persistent) continue;
+    const Outgoing& queue = session->outgoing;
+    for (auto i = queue.first_from(next_sequence_); changes_expiry_ && i < queue.size(); ++i) {
+      next_sequence_ = queue[i].sequence;
+      if (--work == 0) return;
+      if (queue[i].phase != DeliveryPhase::released) count_expiring(queue[i].message());
+    }
     count_queue(state, *session);
     if (shortens(*session)) ++shortened_sessions_;
     if (deleted_users_.contains(session->user_name)) discarded_.add(session->outgoing.size());
@@ -158,6 +181,9 @@ void ChangeHarm::describe(const State& state) {
     sentences_.push_back(fmt::format("This deletes {} of {}.",
                                      plural(discarded_.messages, "queued message"),
                                      plural(discarded_.sessions, "session")));
+  if (expiring_ > 0)
+    sentences_.push_back(fmt::format("Up to {} will expire sooner, or at once.",
+                                     plural(expiring_, "queued or retained message")));
   if (shortened_sessions_ > 0)
     sentences_.push_back(fmt::format(
         "From the next connection on, {} will {}.", plural(shortened_sessions_, "session"),

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "bridge/bridge_settings.hpp"
+#include "broker/policy.hpp"
 #include "broker/telemetry/queue_levels.hpp"
 #include "config/config.hpp"
 #include "session/state.hpp"
@@ -55,8 +56,14 @@ class ChangeHarm {
   std::map<std::string, BridgeSettings> bridges_;  // The new settings, by name.
   std::vector<std::string> replaced_bridges_;      // The stored texts that these settings replace.
   std::set<std::string> deleted_users_;
+  ExpiryPolicy expiry_before_;
+  ExpiryPolicy expiry_after_;
+  bool changes_expiry_ = false;
+  TopicCursor retained_;
+  std::uint64_t expiring_ = 0;
   bool is_done_ = false;
   std::size_t next_session_ = 1;
+  std::uint64_t next_sequence_ = 0;  // The position in the queue of `next_session_`.
   Tally excess_;
   bool is_excess_estimated_ = false;
   Tally discarded_;

@@ -147,7 +147,7 @@ bool is_users_or_rules(ItemKind kind) {
 
 bool may_do_harm(std::string_view name) {
   return name.starts_with("limits.") || name == "queue_full" || name == kBridgesItem ||
-         name.ends_with(".ca");
+         name.ends_with(".ca") || name == "mqtt.message_expiry" || name == "mqtt.dead_letter_topic";
 }
 
 bool is_unused(const LocalCopy& reviewed, const ConfigHistory& history) {

@@ -1,4 +1,6 @@
+#include "base/text.hpp"
 #include "broker/operate.hpp"
+#include "net/change_harm.hpp"
 #include "tests/broker/lab.hpp"
 
 #include <memory>
@@ -126,4 +128,28 @@ TEST_CASE("an old message is not handed to another member, and its dead letter d
   valve.lose();
   CHECK(other.next() == "dead/expired/t open");
   CHECK(other.next().empty());
+}
+
+TEST_CASE("only a rule that shortens the life of stored messages is harmful, counted in pages") {
+  Config before = quiet();
+  before.limits.max_queued_messages = 10'000;
+  Lab lab(before);
+  join_valve(lab).lose();
+  Client& publisher = lab.join(v311("publisher"));
+  for (int page = 0; page < 60; ++page)
+    lab.batch([&] {
+      for (std::uint16_t id = 1; id <= 100; ++id)
+        publisher.send(retained(std::to_string(page * 100 + id), "x", 1, id));
+    });
+  publisher.publish(retained("kept", "x", 1));
+  const auto harm = [&](const Config& from, const Config& to) {
+    return ChangeHarm(from, to, std::nullopt).count_all(lab.state());
+  };
+  const Config strict = with_expiry_rules(before);
+  const auto sentences = harm(before, strict);
+  REQUIRE(sentences.size() == 1);
+  CHECK(sentences[0].starts_with("Up to " + plural(12'000, "queued or retained message")));
+  Config longer = strict;
+  longer.expiry_rules = {{1s, "unused"}, {Seconds::max(), "kept"}, {61s, "#"}};
+  for (const Config& harmless : {before, strict, longer}) CHECK(harm(strict, harmless).empty());
 }

@@ -21,6 +21,7 @@ HARMFUL_SETTINGS = (
     ("limits.max_queued_bytes", "1K", "no room for about"),
     ("limits.max_session_expiry_s", "none", "1 session will end"),
     ("limits.session_expiry_v3_s", "60", "1 session will expire sooner"),
+    ("mqtt.message_expiry", "86400 topic t/1", "2 queued or retained messages"),
     ("limits.max_will_bytes", "none", "1 stored will"),
     ("limits.max_retained_messages", "29", "30 retained messages"),
     ("limits.max_retained_bytes", "1K", "30 retained messages"))
