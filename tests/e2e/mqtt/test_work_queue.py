@@ -4,10 +4,13 @@ import pytest
 
 from support import wire
 from support.client import unique
+from support.ctl import ctl_of
+from support.pair import as_shipped
 from support.real_clients import Paho, Sub
-from support.rule import BOTH, NEW, rule
+from support.rule import BOTH, NEW, OLD, rule
 
 JOBS, WINDOW = 60, 10
+SHIPPED = {"mode": "flushed", "policy": "heartbeat", "timing": as_shipped}
 
 
 def join_stuck(broker, topic, qos):
@@ -53,3 +56,55 @@ def test_failover(pair, version):
             for job in range(first, first + WINDOW):
                 returned.take(str(job), dup=True)
             returned.expect_silence()
+
+
+@rule("mosquitto_sub and paho divide the jobs of a $queue/ subscription", BOTH)
+def test_queue_prefix(pair, version):
+    nodes = pair(**SHIPPED)
+    nodes.await_sync()
+    with Paho(nodes.primary, version) as first, nodes.connected() as publisher:
+        first.subscribe("$queue/jobs", 1)
+        second = Sub(nodes.primary, version, "-t", "$queue/jobs", "-q", 1, "-C", 3)
+        for job in range(6):
+            publisher.publish("jobs", str(job), 1)
+        jobs = [first.take().payload for _ in range(3)] + second.lines()
+    assert sorted(map(int, jobs)) == list(range(6))
+
+
+@pytest.mark.parametrize("strategy", ["by_publisher", "by_topic"])
+@rule("a device stays with one member of a sticky group, in order, across a failover", OLD)
+def test_sticky_failover(pair, version, strategy):
+    nodes = pair(**SHIPPED)
+    nodes.await_sync()
+    ctl_of(nodes.primary).text("config", "set", "mqtt.share_strategy", strategy)
+    devices = [f"device{number}" for number in range(15)]
+
+    def publish_round(number):
+        for device in devices:
+            changing = f"{device}-{number}"
+            name, level = (device, changing) if strategy == "by_publisher" else (changing, device)
+            with nodes.connected(version, name) as publisher:
+                publisher.publish(f"jobs/{level}", f"{device} {number}", 1)
+
+    def member(name):
+        return nodes.connected(version, name, clean=False)
+
+    with member("left") as left, member("right") as right:
+        for worker in (left, right):
+            worker.subscribe(("$share/g/jobs/#", 1), ("end", 1))
+        publish_round(0)
+        nodes.await_equal()
+        nodes.kill()
+    nodes.await_takeover()
+    seen = {}
+    with member("right") as right, nodes.connected() as sender:
+        publish_round(1)
+        with member("left") as left:
+            publish_round(2)
+            sender.publish("end", "", 1)
+            for worker in (right, left):
+                while (job := worker.take()).topic != "end":
+                    key, count = job.payload.decode().split()
+                    seen.setdefault((key, worker.client_id), []).append(int(count))
+    assert list(seen.values()) == [[0, 1, 2]] * len(devices), seen
+    assert {name for _, name in seen} == {"left", "right"}
