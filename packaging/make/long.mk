@@ -83,7 +83,7 @@ long-connections:
 	$(call long_tests,connections)
 long-libraries:
 	$(STEP) packaging/install_deps <(printf '%s\n' default-jdk-headless libmqtt-client-java)
-	$(call long_tests,libraries)
+	$(call long_tests,libraries oauth2_proxy)
 long-arm64:
 	$(STEP) packaging/install_deps <(echo g++-aarch64-linux-gnu)
 	$(STEP) packaging/unpack <(echo qemu-user-static qemu-aarch64-static) $(dir $(TOOLS))

@@ -16,7 +16,7 @@ Module._initPaths();
 export const debian = createRequire(import.meta.url);
 const LIVE_ROUTE = /\/v1\/(streams|watch|subscribe|trace\/start|topics\/(watch|values|follow))$/;
 const TIMEOUT_MS = 60_000;  // As in tests/e2e/support/wait.py.
-// tests/e2e/admin/test_console.py gives the ports of its worker and the strict profile.
+// tests/e2e/support/browser.py gives the ports of its worker and the strict profile.
 export const given = JSON.parse(process.env.TANDEMQ_GIVEN ?? '{"options": []}');
 
 export async function until(condition, what) {
@@ -46,7 +46,7 @@ export class Node {
     this.socket = path.join(directory, `${name}.sock`);
     this.log = path.join(directory, `${name}.log`);
     this.words = [`--node.id=${name}`, `--data.dir=${this.directory}`, `--admin.socket=${this.socket}`,
-      `--listener=mqtt://127.0.0.1:${ports.mqtt}`, `--admin.http=127.0.0.1:${ports.http}`,
+      `--listener=mqtt://127.0.0.1:${ports.mqtt}`, `--admin.http=${Pair.consoleAt(ports.http)}`,
       `--audit.destination=${path.join(directory, `${name}.audit`)}`, ...options];
   }
 
@@ -82,6 +82,7 @@ export class Node {
 
 export class Pair {
   static wrapper = [];  // A program that runs the daemons, with its arguments.
+  static consoleAt = (port) => `127.0.0.1:${port}`;  // Returns the value of admin.http.
 
   // An option is a string, or a function of the node's name.
   static async start(...options) {
