@@ -9,7 +9,7 @@ import pytest
 
 from support import wire
 from support.ctl import ctl_of
-from support.pair import rows
+from support.pair import as_shipped, rows
 from support.profile import USER, add_rules
 from support.scale import scaled, seed
 from support.sessions import keep
@@ -84,7 +84,7 @@ def test_client_events_end_with_the_list_of_clients_after_failovers(pair):
     names = [f"line/{number}/+#" for number in range(scaled(60, 1000))]
     changes = ["kill"] * scaled(3, 20) + ["switchover"] * scaled(1, 3)
     choices.shuffle(changes)
-    nodes = pair(EVENTS_ON, policy="heartbeat")
+    nodes = pair(EVENTS_ON, mode="flushed", policy="heartbeat", timing=as_shipped)
     tracker, connects = Tracker(nodes.primary), collections.Counter()
     for change in changes:
         nodes.await_sync()

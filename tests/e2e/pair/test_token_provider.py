@@ -17,6 +17,7 @@ from support.client import TIMEOUT_S, unique
 from support.ctl import ctl_of
 from support.logins import written
 from support.monitoring import metrics, value
+from support.pair import as_shipped
 from support.paths import ROOT
 from support.ports import free_port, is_listening
 from support.tokens import AUDIENCE, Key, key_set
@@ -93,7 +94,8 @@ def test_tokens_work_through_a_rotation_an_outage_and_a_failover(pair, tmp_path)
     rules = written(tmp_path / "rules", "role operator\ntopic readwrite line/#\n")
     with provider(port, old_key):
         nodes = pair(*TOKENS_ONLY, f"--auth.jwt_issuer=http://127.0.0.1:{port}/",
-                     "--auth.jwt_roles_claim=realm_access.roles", f"--auth.acl_file={rules}")
+                     "--auth.jwt_roles_claim=realm_access.roles", f"--auth.acl_file={rules}",
+                     mode="flushed", policy="heartbeat", timing=as_shipped)
         nodes.await_sync()
         old_token = issued_token(port)
         with nodes.connected(password=old_token) as client:
