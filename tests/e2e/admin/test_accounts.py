@@ -202,6 +202,8 @@ def test_polling_and_streams_do_not_keep_an_idle_session_alive_on_either_node(pa
                      token=ctl_of(first).text("token", "create", "ci", "--role=viewer").strip())
     active = logged_in(first, "anna")
     ctl_of(first).text("config", "set", "auth.console_idle_timeout_s", "4")
+    # A session takes its timeout from the node at which it logs in.
+    second.await_text("is in effect: auth.console_idle_timeout_s")
     display = linked_browser(first, "--read-only", "--days=1")
     idle = [linked_browser(second), logged_in(first, "anna")]
     stream = idle[1].open("POST", "/v1/watch", {})
