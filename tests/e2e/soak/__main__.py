@@ -74,7 +74,7 @@ class Soak:
         events = self.plant.events(since)
         delivered = {(alert.get("kind"), alert["subject"])
                      for post in self.hook.posts for alert in post["alerts"]}
-        gaps = [gap for gap in self.load.stopwatch.gaps if gap[0] >= since]
+        gaps = [gap for gap in self.load.gaps if gap[0] >= since]
         self.verdicts = truth.judge_outages(events, gaps) + truth.judge_warnings(events, delivered)
         self.timeline = {"events": events, "gaps": gaps}
 

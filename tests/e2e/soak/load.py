@@ -7,10 +7,10 @@ import subprocess
 import threading
 import traceback
 
+from soak import stopwatch
 from soak.clients import Probe, Publisher, Site, Subscriber
 from soak.ledger import number_of, payload_of
 from soak.plant import OFFICE, TLS_PORT
-from soak.truth import Stopwatch
 from support import wire
 from support.netns import VIP
 
@@ -36,8 +36,7 @@ class Load:
         self.plant, self.ledger, self.dice = plant, plant.ledger, random.Random(seed)
         self.pair = Site(VIP, plant.trust, plant.passwords)
         self.remote = Site(OFFICE, plant.trust, plant.remote_passwords)
-        self.stopwatch = Stopwatch(lambda: asyncio.open_connection(VIP, TLS_PORT, ssl=plant.trust),
-                                   user="auditor", password=plant.passwords["auditor"])
+        self.gaps = []  # The start and the end of each gap that the stopwatch has measured.
         self.database_lock = threading.Lock()  # Hold it while PostgreSQL is down.
         self.publishes, self.ends = threading.Event(), threading.Event()
         self.publishers = []
@@ -68,6 +67,10 @@ class Load:
              "isolation.level=read_committed"], stdout=subprocess.PIPE)
         self._spawn(lambda: self._read_kafka(reader))
         self.plant.stack.callback(reader.kill)
+        timer = stopwatch.start(VIP, TLS_PORT, self.plant.trust, "auditor",
+                                self.plant.passwords["auditor"])
+        self._spawn(lambda: self._read_gaps(timer))
+        self.plant.stack.callback(timer.kill)
         for work in (lambda: asyncio.run(self._run_clients()), self._read_table, self._order):
             self._spawn(work)
         self.plant.stack.callback(self.ends.set)
@@ -89,7 +92,7 @@ class Load:
 
     async def _run_clients(self):
         work = [*(one.stay_connected(self.dice) for one in (*self.publishers, *self.subscribers)),
-                *map(self._measure, self.publishers), self.stopwatch.run()]
+                *map(self._measure, self.publishers)]
         tasks = list(map(asyncio.create_task, work))
         while not self.ends.is_set():
             for task in (await asyncio.wait(tasks, timeout=1,
@@ -113,6 +116,12 @@ class Load:
                                 ORDERS.partition("/")[2], "-X", "enable.idempotence=true"],
                                input=b"\n".join(map(payload_of, numbers)) + b"\n", check=True)
                 self.ledger.acknowledge(ORDERS, numbers[-1])
+
+    def _read_gaps(self, timer):
+        with timer:
+            for line in timer.stdout:
+                self.gaps.append(tuple(map(float, line.split())))
+        assert self.ends.is_set(), f"the stopwatch has exited with status {timer.returncode}"
 
     def _read_kafka(self, reader):
         with reader:

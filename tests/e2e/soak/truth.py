@@ -1,52 +1,12 @@
 """Compares the pair's timeline with what a client and a webhook have seen. Times are wall time in
 seconds, which all machines share."""
 
-import asyncio
-import contextlib
-import itertools
 import time
 
-from support import wire
+from soak.stopwatch import PROBE_S
 
-PROBE_S = 0.025
-GAP_MIN_S = 3 * PROBE_S
-GIVE_UP_S = 1
 UNREPORTED_MAX_S = 2  # A longer gap must be in the timeline.
 WARNINGS = {"queue_full": "queue_near_limit", "disk_full": "disk_filling"}
-
-
-class Stopwatch:
-    """A client that pings every PROBE_S. Without a response it connects as often, in parallel, so
-    that no timeout of TCP adds to a gap. `dial` returns an asyncio reader and writer."""
-
-    def __init__(self, dial, **login):
-        self.dial, self.login = dial, login
-        self.gaps = []  # The start and the end of each.
-        self.served_at, self.newest = None, 0
-
-    async def run(self):
-        async with asyncio.TaskGroup() as attempts:
-            for number in itertools.count():
-                if not self.served_at or time.time() - self.served_at > 2 * PROBE_S:
-                    attempts.create_task(self._ping(number))
-                await asyncio.sleep(PROBE_S)
-
-    async def _ping(self, number):
-        with contextlib.suppress(OSError, EOFError), contextlib.ExitStack() as stack:
-            reader, writer = await asyncio.wait_for(self.dial(), GIVE_UP_S)
-            stack.callback(writer.transport.abort)
-            request = wire.connect(f"tandemq-drill-soak-{number}", wire.V311, **self.login)
-            response = b"\x20\x02\x00\x00"
-            while number >= self.newest:
-                writer.write(request)
-                if await asyncio.wait_for(reader.readexactly(len(response)), GIVE_UP_S) != response:
-                    return
-                now = time.time()
-                if self.served_at and now - self.served_at > GAP_MIN_S:
-                    self.gaps.append((self.served_at, now))
-                self.served_at, self.newest = now, max(self.newest, number)
-                request, response = wire.pingreq(), b"\xd0\x00"
-                await asyncio.sleep(PROBE_S)
 
 
 def judge_outages(events, gaps):
