@@ -146,20 +146,20 @@ void EtcdWitness::refuse(const EtcdRefusal& refusal) {
 Result<std::unique_ptr<Witness>> make_etcd_witness(asio::io_context& io,
                                                    const EtcdWitnessConfig& config) {
   if (config.urls.empty()) return failure("witness.etcd: at least one URL is needed");
-  std::vector<EtcdUrl> urls;
+  std::vector<ServiceUrl> urls;
   for (const std::string& text : config.urls) {
     auto url = parse_etcd_url(text);
     if (!url) return tl::unexpected(url.error());
     urls.push_back(std::move(*url));
   }
   std::shared_ptr<asio::ssl::context> tls;
-  if (std::any_of(urls.begin(), urls.end(), [](const EtcdUrl& url) { return url.tls; })) {
+  if (std::any_of(urls.begin(), urls.end(), [](const ServiceUrl& url) { return url.tls; })) {
     auto made = make_client_context({"witness.etcd_", config.ca, config.cert, config.key});
     if (!made) return tl::unexpected(made.error());
     tls = std::move(*made);
   }
   std::vector<HttpClient> endpoints;
-  for (EtcdUrl& url : urls) endpoints.emplace_back(io, std::move(url), url.tls ? tls : nullptr);
+  for (ServiceUrl& url : urls) endpoints.emplace_back(io, std::move(url), url.tls ? tls : nullptr);
   return std::make_unique<EtcdWitness>(io, config, std::move(endpoints));
 }
 

@@ -38,7 +38,7 @@ AlertOutcome call_url(const CurlLibrary& curl, const AlertConfig& config, const 
   std::vector<curl_slist> headers = curl_list(request.headers);
   CurlTransfer transfer(curl, url, config.ca, kAlertTimeout);
   transfer.set(CURLOPT_USERAGENT, agent.c_str());
-  if (is_loopback(parse_web_url(url).value_or(AlertServer()).address.host))
+  if (is_loopback(parse_web_url(url).value_or(UrlServer()).address.host))
     transfer.set(CURLOPT_PROXY, "");
   if (!request.body.empty()) {
     transfer.set(CURLOPT_HTTPHEADER, headers.data());

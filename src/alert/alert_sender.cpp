@@ -18,7 +18,7 @@ namespace {
 
 // Returns HOST:PORT, or "" if the channel is not set.
 std::string server_of(AlertChannel channel, const AlertConfig& config) {
-  const std::optional<AlertServer> server =
+  const std::optional<UrlServer> server =
       channel == AlertChannel::mail
           ? parse_smtp_url(config.smtp)
           : parse_web_url(channel == AlertChannel::webhook ? config.webhook : config.heartbeat_url);

@@ -44,7 +44,7 @@ constexpr WebhookPattern kWebhookPatterns[] = {
     {"*", "/ntfy/*", WebhookFormat::ntfy}};
 
 WebhookFormat webhook_format_of(std::string_view url) {
-  const std::string host = to_lower(parse_web_url(url).value_or(AlertServer()).address.host);
+  const std::string host = to_lower(parse_web_url(url).value_or(UrlServer()).address.host);
   const std::size_t path_at = std::min(url.find('/', url.find("//") + 2), url.size());
   const std::string target = to_lower(url.substr(path_at));
   for (const WebhookPattern& pattern : kWebhookPatterns)

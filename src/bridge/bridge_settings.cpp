@@ -9,6 +9,7 @@
 #include "config/listeners/listener_parameters.hpp"
 #include "config/options/options.hpp"
 #include "config/options/secret_values.hpp"
+#include "config/url.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -90,15 +91,14 @@ Result<void> parse_state_topic(std::string& topic, std::string_view value) {
 
 // The errors do not quote the URL, in which an operator may have put a password.
 Result<void> parse_proxy(BridgeAddress& address, std::string_view url) {
-  constexpr std::string_view kHttp = "http://";
-  if (url.ends_with('/')) url.remove_suffix(1);
-  const auto proxy = parse_host_port(url.starts_with(kHttp) ? url.substr(kHttp.size()) : "");
-  if (!proxy || proxy->port == 0)
+  const UrlParts parts = split_url(url);
+  const auto proxy = url_server(parts, {"http"});
+  if (!proxy || proxy->tls || !parts.is_root())
     return failure(
         "the parameter 'proxy': expected http://HOST:PORT; for a login, use the parameters "
         "proxy_user and proxy_password_file");
-  address.proxy_host = proxy->host;
-  address.proxy_port = proxy->port;
+  address.proxy_host = proxy->address.host;
+  address.proxy_port = proxy->address.port;
   return {};
 }
 
@@ -148,48 +148,31 @@ Result<void> parse_address_parameters(BridgeAddress& address, std::string_view q
 }
 
 Result<BridgeAddress> parse_address(std::string_view text) {
-  struct Scheme {
-    std::string_view prefix;
-    std::uint16_t port;
-    bool tls;
-    bool websocket;
-  };
-  constexpr std::array<Scheme, 4> kSchemes = {{{"mqtt://", 1883, false, false},
-                                               {"mqtts://", 8883, true, false},
-                                               {"ws://", 80, false, true},
-                                               {"wss://", 443, true, true}}};
+  constexpr UrlScheme kWebSocketScheme = {"ws", 80, 443};
+  const UrlParts url = split_url(text);
   BridgeAddress address;
-  const std::size_t query = std::min(text.find('?'), text.size());
-  address.text = text.substr(0, query);
+  address.text = text.substr(0, text.size() - url.query.size());
   const auto has_login = failure("expected HOST:PORT; a login belongs in user and password");
-  if (text.find('@', query) < text.find('=', query)) return has_login;  // Its password has a '?'.
-  const auto scheme = std::ranges::find_if(
-      kSchemes, [&](const Scheme& one) { return text.starts_with(one.prefix); });
-  if (scheme == kSchemes.end())
+  if (url.query.find('@') < url.query.find('=')) return has_login;  // Its password has a '?'.
+  const bool is_websocket = kWebSocketScheme.matches(url);
+  if (!is_websocket && !kMqttScheme.matches(url))
     return failure(
         "{}: expected mqtt://HOST:PORT, mqtts://HOST:PORT, ws://HOST:PORT/PATH or "
         "wss://HOST:PORT/PATH",
         quote(address.text));
-  address.tls = scheme->tls;
-  std::string place = address.text.substr(scheme->prefix.size());
-  if (scheme->websocket) {
-    const std::size_t slash = std::min(place.find('/'), place.size());
-    address.websocket_path = slash < place.size() ? place.substr(slash) : "/mqtt";
-    place.resize(slash);
-    if (!is_alphanumeric_or("/-._~%!$&'()*+,;=:@", address.websocket_path))
-      return failure(quote(address.text) + ": write special characters of the path as %XX");
+  const auto server = url_server(url, is_websocket ? kWebSocketScheme : kMqttScheme);
+  if (!server || (!is_websocket && !url.path.empty())) {
+    if (text.find('@') != text.npos) return has_login;
+    return failure(quote(address.text) +
+                   ": expected HOST:PORT, with a host and a port from 1 to 65535");
   }
-  if (place.find(':') == std::string::npos || place.ends_with(']'))
-    place += fmt::format(":{}", scheme->port);
-  const auto parsed = parse_host_port(place);
-  if (!parsed && text.find('@') != text.npos) return has_login;
-  if (!parsed) return tl::unexpected(parsed.error());
-  if (parsed->host.empty() || parsed->port == 0)
-    return failure(quote(address.text) + ": expected a host and a port from 1 to 65535");
-  address.host = parsed->host;
-  address.port = parsed->port;
-  if (auto applied =
-          parse_address_parameters(address, text.substr(std::min(query + 1, text.size())));
+  if (!is_alphanumeric_or("/-._~%!$&'()*+,;=:@", url.path))
+    return failure(quote(address.text) + ": write special characters of the path as %XX");
+  if (is_websocket) address.websocket_path = url.path.empty() ? "/mqtt" : url.path;
+  address.tls = server->tls;
+  address.host = server->address.host;
+  address.port = server->address.port;
+  if (auto applied = parse_address_parameters(address, url.query.substr(url.query.empty() ? 0 : 1));
       !applied)
     return tl::unexpected(std::move(applied.error()));
   return address;

@@ -3,29 +3,26 @@
 #include "config/config.hpp"
 #include "config/host_port.hpp"
 #include "config/listeners/listener_parameters.hpp"
+#include "config/url.hpp"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
 namespace tandemq {
 
 Result<ListenerConfig> parse_admin_address(std::string_view text) {
-  constexpr std::string_view kHttps = "https://";
   ListenerConfig address;
   address.url = text;
   address.scheme = "http";
   std::string_view host_port = text;
-  if (text.starts_with(kHttps)) {
+  if (const UrlParts url = split_url(text); url.scheme == "https") {
     address.scheme = "https";
     address.tls.emplace();
     address.websocket.emplace();  // Like WebSocket connections, these begin with HTTP.
-    host_port.remove_prefix(kHttps.size());
-    const std::size_t query = std::min(host_port.find('?'), host_port.size());
-    if (auto applied = parse_listener_parameters(host_port.substr(query), address); !applied)
+    if (auto applied = parse_listener_parameters(url.query, address); !applied)
       return failure("'{}': {}", text, applied.error().text);
-    host_port = host_port.substr(0, query);
-    if (host_port.ends_with('/')) host_port.remove_suffix(1);
+    if (url.path.size() > 1) return failure("'{}': expected HOST:PORT without a /path", text);
+    host_port = url.authority;
   }
   auto parsed = parse_host_port(host_port);
   if (!parsed) return tl::unexpected(std::move(parsed.error()));

@@ -1,62 +1,49 @@
 #include "config/service_url.hpp"
 
 #include "base/fmt.hpp"
-#include "config/host_port.hpp"
+#include "base/ip_address.hpp"
 #include "config/options/secret_values.hpp"
-
-#include <algorithm>
-#include <string_view>
-#include <utility>
+#include "config/url.hpp"
 
 namespace tandemq {
+namespace {
 
-Result<EtcdUrl> parse_etcd_url(const std::string& text) {
-  constexpr std::string_view kPlain = "http://";
-  constexpr std::string_view kTls = "https://";
-  EtcdUrl url;
-  url.text = text;
-  url.tls = text.starts_with(kTls);
-  if (!url.tls && !text.starts_with(kPlain))
-    return failure("witness.etcd: '{}' does not begin with http:// or https://", text);
-  std::string_view rest(text);
-  rest.remove_prefix((url.tls ? kTls : kPlain).size());
-  if (rest.ends_with('/')) rest.remove_suffix(1);
-  const auto address = parse_host_port(rest);
-  if (!address) return failure("witness.etcd: " + address.error().text);
-  if (address->port == 0) return failure("witness.etcd: '{}': port 0 is not valid", text);
-  url.host = address->host;
-  url.port = address->port;
-  return url;
+ServiceUrl make_service_url(const UrlParts& url, const UrlServer& server) {
+  const HostPort& address = server.address;
+  return {server.tls, address.host, address.port,
+          fmt::format("{}{}", url.path.empty() ? "/" : url.path, url.query),
+          fmt::format("{}://{}", url.scheme, format_host_port(address.host, address.port))};
 }
 
-Result<HttpLoginUrl> parse_http_login_url(const std::string& text) {
-  constexpr std::string_view kMark = "://";
-  const auto malformed =
-      failure("auth.http_url = '{}': expected http://HOST:PORT/PATH or https://…",
-              without_secrets("auth.http_url", text));
-  const std::size_t mark = text.find(kMark);
-  const std::string scheme = text.substr(0, mark);
-  if (mark == std::string::npos || (scheme != "http" && scheme != "https")) return malformed;
+}  // namespace
+
+Result<ServiceUrl> parse_etcd_url(const std::string& text) {
+  const UrlParts url = split_url(text);
+  const auto server = url_server(url, {"http"});
+  if (server && url.is_root()) return make_service_url(url, *server);
+  const std::string shown = without_secrets("witness.etcd", text);
+  if (!kHttpScheme.matches(url))
+    return failure("witness.etcd: '{}' does not begin with http:// or https://", shown);
+  return failure(
+      "witness.etcd: '{}': expected HOST:PORT with a port from 1 to 65535, such as "
+      "http://192.0.2.7:2379",
+      shown);
+}
+
+Result<ServiceUrl> parse_http_login_url(const std::string& text) {
   for (const char c : text)
     if (static_cast<unsigned char>(c) <= ' ' || c == '#' || c == '@' || c == '\x7F')
       return failure(
           "auth.http_url: the URL must not contain spaces, '#', or a user name before '@'");
-  const std::size_t host = mark + kMark.size();
-  const std::size_t slash = std::min(text.find('/', host), text.size());
-  std::string authority = text.substr(host, slash - host);
-  const std::size_t colon = authority.rfind(':');
-  if (colon == std::string::npos || authority.ends_with(']'))
-    authority += scheme == "http" ? ":80" : ":443";
-  auto server = parse_etcd_url(fmt::format("{}://{}", scheme, authority));
-  if (!server) return malformed;
-  const std::string path = text.substr(slash);
-  return HttpLoginUrl{std::move(*server), path.empty() ? "/" : path};
+  const UrlParts url = split_url(text);
+  if (const auto server = url_server(url, kHttpScheme)) return make_service_url(url, *server);
+  return failure("auth.http_url = '{}': expected http://HOST:PORT/PATH or https://…",
+                 without_secrets("auth.http_url", text));
 }
 
-Result<EtcdUrl> parse_kubernetes_url(const std::string& text) {
+Result<ServiceUrl> parse_kubernetes_url(const std::string& text) {
   const auto url = parse_http_login_url(text);
-  if (url && url->path == "/" && (url->server.tls || is_loopback(url->server.host)))
-    return url->server;
+  if (url && url->path == "/" && (url->tls || is_loopback(url->host))) return *url;
   return failure("kubernetes.api = '{}': expected https://HOST:PORT, or http:// on loopback", text);
 }
 

@@ -12,7 +12,7 @@ Result<std::unique_ptr<HttpLogins>> HttpLogins::make(const AuthConfig& config,
   auto url = parse_http_login_url(config.http_url);
   if (!url) return tl::unexpected(std::move(url.error()));
   std::shared_ptr<asio::ssl::context> tls;
-  if (url->server.tls) {
+  if (url->tls) {
     auto made = make_client_context({"auth.http_", config.http_ca, "", ""});
     if (!made)
       return failure("auth.http_ca = '{}' contains no readable PEM certificates", config.http_ca);
@@ -22,7 +22,7 @@ Result<std::unique_ptr<HttpLogins>> HttpLogins::make(const AuthConfig& config,
       new HttpLogins(config, std::move(*url), tls, std::move(cache_key), std::move(callbacks)));
 }
 
-HttpLogins::HttpLogins(const AuthConfig& config, HttpLoginUrl url,
+HttpLogins::HttpLogins(const AuthConfig& config, ServiceUrl url,
                        const std::shared_ptr<asio::ssl::context>& tls, std::string cache_key,
                        Callbacks callbacks)
     : config_(config),
@@ -31,7 +31,7 @@ HttpLogins::HttpLogins(const AuthConfig& config, HttpLoginUrl url,
       cache_(std::move(cache_key)) {
   clients_.reserve(kAtOnce);
   for (std::size_t i = 0; i < kAtOnce; ++i) {
-    clients_.emplace_back(worker_.io(), url_.server, tls);
+    clients_.emplace_back(worker_.io(), url_, tls);
     free_.push_back(i);
   }
   worker_.start("logins");

@@ -49,7 +49,7 @@ class HttpLogins {
     std::size_t client = 0;
   };
 
-  HttpLogins(const AuthConfig& config, HttpLoginUrl url,
+  HttpLogins(const AuthConfig& config, ServiceUrl url,
              const std::shared_ptr<asio::ssl::context>& tls, std::string cache_key,
              Callbacks callbacks);
   void start(const std::shared_ptr<Job>& job);
@@ -57,7 +57,7 @@ class HttpLogins {
   void finish(const Job& job, CheckResult result);
 
   const AuthConfig config_;
-  const HttpLoginUrl url_;
+  const ServiceUrl url_;
   const Callbacks callbacks_;
   WorkerThread worker_;
   // Only the worker thread uses the members below.

@@ -22,7 +22,7 @@ constexpr std::size_t kReadBytes = 8'192;
 
 // Requests run one at a time. Each has a number, so that late results of an older one are ignored.
 struct HttpClient::Impl : std::enable_shared_from_this<Impl> {
-  Impl(asio::io_context& context, EtcdUrl to, std::shared_ptr<asio::ssl::context> with)
+  Impl(asio::io_context& context, ServiceUrl to, std::shared_ptr<asio::ssl::context> with)
       : io(context), url(std::move(to)), tls_context(std::move(with)), timer(io) {}
 
   void begin(const HttpRequest& request, const std::string& token, Clock::time_point deadline,
@@ -45,7 +45,7 @@ struct HttpClient::Impl : std::enable_shared_from_this<Impl> {
   }
 
   asio::io_context& io;
-  const EtcdUrl url;
+  const ServiceUrl url;
   const std::shared_ptr<asio::ssl::context> tls_context;
   asio::steady_timer timer;                  // The deadline of the whole request.
   std::shared_ptr<Dialer> dialer;            // Null unless a dial is in progress.
@@ -135,7 +135,8 @@ void HttpClient::Impl::close() {
   if (connection != nullptr) std::exchange(connection, nullptr)->close();
 }
 
-HttpClient::HttpClient(asio::io_context& io, EtcdUrl url, std::shared_ptr<asio::ssl::context> tls)
+HttpClient::HttpClient(asio::io_context& io, ServiceUrl url,
+                       std::shared_ptr<asio::ssl::context> tls)
     : impl_(std::make_shared<Impl>(io, std::move(url), std::move(tls))) {}
 
 HttpClient::~HttpClient() {
@@ -153,7 +154,7 @@ void HttpClient::send(const HttpRequest& request, const std::string& token,
   impl_->begin(request, token, deadline, std::move(done));
 }
 
-const EtcdUrl& HttpClient::url() const {
+const ServiceUrl& HttpClient::url() const {
   return impl_->url;
 }
 

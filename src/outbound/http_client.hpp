@@ -28,7 +28,7 @@ class HttpClient {
   using Done = std::function<void(tl::expected<HttpResponse, Failure>)>;
 
   // Creates a client for `url`, which connects at the first send(). `tls` is null for plain HTTP.
-  HttpClient(asio::io_context& io, EtcdUrl url, std::shared_ptr<asio::ssl::context> tls);
+  HttpClient(asio::io_context& io, ServiceUrl url, std::shared_ptr<asio::ssl::context> tls);
   ~HttpClient();  // Closes the connection without calling `done`.
   HttpClient(HttpClient&&) noexcept;
   HttpClient& operator=(HttpClient&&) = delete;
@@ -37,7 +37,7 @@ class HttpClient {
   // `token` is the value of the Authorization header, or empty.
   void send(const HttpRequest& request, const std::string& token,
             std::chrono::steady_clock::time_point deadline, Done done);
-  [[nodiscard]] const EtcdUrl& url() const;
+  [[nodiscard]] const ServiceUrl& url() const;
 
  private:
   struct Impl;

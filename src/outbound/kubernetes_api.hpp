@@ -26,7 +26,7 @@
 namespace tandemq {
 
 struct KubernetesAccess {
-  EtcdUrl url;
+  ServiceUrl url;
   std::string credentials_dir;
   // The age at which the files are read again. Kubernetes renews a token minutes before its end.
   Milliseconds refresh_interval = 10s;

@@ -4,7 +4,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
-#include "config/host_port.hpp"
+#include "config/url.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -14,22 +14,15 @@ namespace tandemq {
 namespace {
 
 Result<void> parse_broker(SinkSettings& settings, std::string_view value) {
-  const bool tls = value.starts_with("mqtts://");
-  const std::string_view scheme = tls ? "mqtts://" : "mqtt://";
-  const auto refused = [&] {
+  const UrlParts url = split_url(value);
+  const auto server = url_server(url, kMqttScheme);
+  if (!server || !url.path.empty() || !url.query.empty())
     return failure(quote(value) +
                    ": expected mqtt://HOST:PORT or mqtts://HOST:PORT, a listener of the broker");
-  };
-  if (!value.starts_with(scheme)) return refused();
-  std::string place(value.substr(scheme.size()));
-  if (place.rfind(':') == std::string::npos || place.ends_with(']'))
-    place += tls ? ":8883" : ":1883";
-  const auto parsed = parse_host_port(place);
-  if (!parsed || parsed->host.empty() || parsed->port == 0) return refused();
   settings.broker = value;
-  settings.broker_host = parsed->host;
-  settings.broker_port = parsed->port;
-  settings.broker_tls = tls;
+  settings.broker_host = server->address.host;
+  settings.broker_port = server->address.port;
+  settings.broker_tls = server->tls;
   return {};
 }
 

@@ -7,12 +7,12 @@ using namespace tandemq;
 TEST_CASE("auth.http_url is checked, and its path and usual ports are understood") {
   const auto url = parse_http_login_url("https://auth.example/v1/login?x=1");
   REQUIRE(url);
-  CHECK(url->server.tls);
-  CHECK(url->server.host == "auth.example");
-  CHECK(url->server.port == 443);
+  CHECK(url->tls);
+  CHECK(url->host == "auth.example");
+  CHECK(url->port == 443);
   CHECK(url->path == "/v1/login?x=1");
   CHECK(parse_http_login_url("http://[::1]:8080")->path == "/");
-  CHECK(parse_http_login_url("http://[::1]/a")->server.port == 80);
+  CHECK(parse_http_login_url("http://[::1]/a")->port == 80);
   for (const char* wrong : {"", "auth.example", "ftp://x/", "http://", "http://a b/",
                             "http://user@host/", "http://host:0/", "http://h/\r\nX: y"})
     CHECK_FALSE(parse_http_login_url(wrong));

@@ -4,6 +4,7 @@
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/ip_address.hpp"
+#include "config/url.hpp"
 
 #include <algorithm>
 #include <string>
@@ -23,13 +24,10 @@ std::string_view client_or_host(const Connection& connection) {
 
 // Returns "8883" for "mqtts://0.0.0.0:8883?cert=...", and the path for a Unix socket.
 std::string_view port_of(std::string_view url) {
-  url = url.substr(0, url.find('?'));
-  const std::size_t scheme = url.find("://");
-  if (scheme != std::string_view::npos) url.remove_prefix(scheme + 3);
-  if (url.starts_with('/')) return url;
-  url = url.substr(0, url.find('/'));
-  const std::size_t colon = url.rfind(':');
-  return colon == std::string_view::npos ? url : url.substr(colon + 1);
+  const UrlParts parts = split_url(url);
+  if (parts.authority.empty()) return parts.path;
+  const std::size_t colon = parts.authority.rfind(':');
+  return colon == std::string_view::npos ? parts.authority : parts.authority.substr(colon + 1);
 }
 
 // Returns the port that clients with this transport should use, or advice to add one.

@@ -14,31 +14,7 @@ namespace {
 constexpr std::size_t kAlertUrlSizeMax = 4'096;
 constexpr std::size_t kMailboxSizeMax = 254;  // RFC 5321 section 4.5.3.1.
 constexpr std::size_t kRecipientsMax = 20;
-
-struct AlertScheme {
-  std::string_view name;  // The scheme without TLS. The one with TLS has an "s" at the end.
-  std::uint16_t port;
-  std::uint16_t tls_port;
-};
-constexpr AlertScheme kWebScheme = {"http", 80, 443};
-constexpr AlertScheme kMailScheme = {"smtp", 587, 465};
-
-// Removes "SCHEME://" from `url`, and returns a server that has only the default port.
-std::optional<AlertServer> take_alert_scheme(std::string_view& url, const AlertScheme& scheme) {
-  for (const bool tls : {false, true}) {
-    const std::string prefix = fmt::format("{}{}://", scheme.name, tls ? "s" : "");
-    if (!url.starts_with(prefix)) continue;
-    url.remove_prefix(prefix.size());
-    return AlertServer{tls, {{}, tls ? scheme.tls_port : scheme.port}};
-  }
-  return std::nullopt;
-}
-
-std::optional<AlertServer> with_alert_host(AlertServer server, std::string_view host_port) {
-  if (!read_host_port(host_port, server.address).empty() || server.address.port == 0)
-    return std::nullopt;
-  return server;
-}
+constexpr UrlScheme kMailScheme = {"smtp", 587, 465};
 
 // Accepts only characters that need no quoting in SMTP commands and headers.
 bool is_mail_address(std::string_view text) {
@@ -80,27 +56,26 @@ void add_mail_errors(const AlertConfig& config, std::vector<std::string>& errors
 
 }  // namespace
 
-std::optional<AlertServer> parse_web_url(std::string_view url) {
+std::optional<UrlServer> parse_web_url(std::string_view url) {
   const auto is_plain = [](char c) { return c > ' ' && c < '\x7F' && c != '\\'; };
   if (url.size() > kAlertUrlSizeMax || !std::ranges::all_of(url, is_plain)) return std::nullopt;
-  const auto server = take_alert_scheme(url, kWebScheme);
-  if (!server) return std::nullopt;
-  std::string_view authority = url.substr(0, url.find_first_of("/?#"));
-  if (const std::size_t at = authority.find('@'); at != std::string_view::npos)
-    authority.remove_prefix(at + 1);
-  return with_alert_host(*server, authority);
+  UrlParts parts = split_url(url.substr(0, url.find('#')));
+  if (const std::size_t at = parts.authority.find('@'); at != std::string_view::npos)
+    parts.authority.remove_prefix(at + 1);
+  return url_server(parts, kHttpScheme);
 }
 
-std::optional<AlertServer> parse_smtp_url(std::string_view url) {
-  const auto server = take_alert_scheme(url, kMailScheme);
-  return server ? with_alert_host(*server, url) : std::nullopt;
+std::optional<UrlServer> parse_smtp_url(std::string_view url) {
+  const UrlParts parts = split_url(url);
+  if (!parts.path.empty() || !parts.query.empty()) return std::nullopt;
+  return url_server(parts, kMailScheme);
 }
 
 std::vector<std::string> recipients_of(const AlertConfig& config) {
   return split_words(config.to, ", \t");
 }
 
-bool requires_tls(const AlertConfig& config, const AlertServer& mail_server) {
+bool requires_tls(const AlertConfig& config, const UrlServer& mail_server) {
   return mail_server.tls || config.smtp_tls == "required" ||
          (config.smtp_tls == "auto" && !is_loopback(mail_server.address.host));
 }

@@ -4,7 +4,7 @@
 
 #include "base/time.hpp"
 #include "config/finding.hpp"
-#include "config/host_port.hpp"
+#include "config/url.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -30,22 +30,16 @@ struct AlertConfig {
   bool operator==(const AlertConfig&) const = default;
 };
 
-// The parts of a URL that are not secret.
-struct AlertServer {
-  bool tls = false;  // Whether the scheme is https or smtps.
-  HostPort address;
-};
-
 // Returns the server of an http:// or https:// URL, or nothing if the URL is not valid.
-std::optional<AlertServer> parse_web_url(std::string_view url);
+std::optional<UrlServer> parse_web_url(std::string_view url);
 // Returns the server of "smtp://HOST:PORT" or "smtps://HOST:PORT", or nothing for any other text.
 // The port defaults to 587 or 465.
-std::optional<AlertServer> parse_smtp_url(std::string_view url);
+std::optional<UrlServer> parse_smtp_url(std::string_view url);
 
 // Returns the addresses in alert.to, which commas or spaces separate.
 std::vector<std::string> recipients_of(const AlertConfig& config);
 // Returns whether mail is sent only over TLS.
-bool requires_tls(const AlertConfig& config, const AlertServer& mail_server);
+bool requires_tls(const AlertConfig& config, const UrlServer& mail_server);
 
 // Appends an error for each invalid setting. No error quotes a URL or the password.
 void check_alerts(const AlertConfig& config, std::vector<Finding>& findings);

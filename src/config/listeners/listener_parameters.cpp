@@ -8,6 +8,7 @@
 #include "config/listeners/listener_config.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/options/options.hpp"
+#include "config/url.hpp"
 
 #include <algorithm>
 #include <array>
@@ -50,10 +51,9 @@ Result<void> parse_choice(Choice& choice, std::string_view value,
 // Parses origins as browsers send them: "https://example.org,http://localhost:8080", or "*".
 Result<void> parse_origins(std::vector<std::string>& origins, std::string_view value) {
   for (const std::string_view one : split(value, ',')) {
-    const std::size_t host = one.find("://") + 3;
-    const bool has_host = one.find("://") != std::string_view::npos && host < one.size();
+    const UrlParts url = split_url(one);
     if (value != "*" && one != "null" &&
-        (!has_host || one.find('/', host) != std::string_view::npos))
+        (url.scheme.empty() || url.authority.empty() || !url.path.empty()))
       return failure(
           "'{}', expected SCHEME://HOST or SCHEME://HOST:PORT without a path, separated by ','",
           one);

@@ -3,8 +3,8 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/listeners/listener_parameters.hpp"
+#include "config/url.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace tandemq {
@@ -21,16 +21,6 @@ constexpr std::uint16_t kPortWebSocketTls = 9443;
 constexpr std::size_t kPathSizeMax = 255;
 constexpr std::size_t kSocketPathSizeMax = 107;  // sun_path has 108 bytes, including the zero.
 
-// Moves the path, if there is one, from `authority` to `path`. Returns false if it is invalid.
-// Escapes are kept, because a client's path is compared literally.
-bool take_path(std::string_view& authority, std::string& path) {
-  const std::size_t slash = authority.find('/');
-  if (slash == std::string_view::npos) return true;
-  path = authority.substr(slash);
-  authority = authority.substr(0, slash);
-  return path.size() <= kPathSizeMax && is_alphanumeric_or("-._~%!$&'()*+,;=:@/", path);
-}
-
 // Returns the reason why the path is invalid, or an empty text.
 std::string socket_path_error(const std::string& path) {
   if (!path.starts_with('/') || path.ends_with('/'))
@@ -44,11 +34,11 @@ std::string socket_path_error(const std::string& path) {
 
 Result<ListenerConfig> parse_listener_url(std::string_view url) {
   const auto refused = [&](std::string_view reason) { return failure("'{}': {}", url, reason); };
-  const std::size_t colon = url.find("://");
-  if (colon == std::string_view::npos) return refused(kForm);
+  const UrlParts parts = split_url(url);
+  if (parts.scheme.empty()) return refused(kForm);
   ListenerConfig listener;
   listener.url = url;
-  listener.scheme = url.substr(0, colon);
+  listener.scheme = parts.scheme;
   if (listener.scheme == "mqtts") {
     listener.tls.emplace();
     listener.port = kPortTls;
@@ -62,13 +52,10 @@ Result<ListenerConfig> parse_listener_url(std::string_view url) {
   } else if (listener.scheme != "mqtt" && listener.scheme != kUnix) {
     return refused("the scheme is not one of mqtt, mqtts, ws, wss and unix");
   }
-  std::string_view authority = url.substr(colon + 3);
-  const std::size_t query = std::min(authority.find('?'), authority.size());
-  if (auto applied = parse_listener_parameters(authority.substr(query), listener); !applied)
+  if (auto applied = parse_listener_parameters(parts.query, listener); !applied)
     return refused(applied.error().text);
-  authority = authority.substr(0, query);
   if (listener.scheme == kUnix) {
-    auto path = decode_url_value(authority);
+    auto path = decode_url_value(std::string(parts.authority).append(parts.path));
     if (!path) return refused(path.error().text);
     if (const std::string reason = socket_path_error(*path); !reason.empty())
       return refused(reason);
@@ -76,13 +63,14 @@ Result<ListenerConfig> parse_listener_url(std::string_view url) {
     listener.port = 0;
     return listener;
   }
-  if (listener.websocket && !take_path(authority, listener.websocket->path))
+  if (!listener.websocket && parts.path.size() > 1) return refused("a listener has no /path");
+  if (parts.path.size() > kPathSizeMax || !is_alphanumeric_or("-._~%!$&'()*+,;=:@/", parts.path))
     return refused("the /path has characters that a URL does not allow, or more than 255");
-  if (authority.ends_with('/')) authority.remove_suffix(1);
-  if (authority.find('/') != std::string_view::npos) return refused("a listener has no /path");
+  // Escapes are kept, because a client's path is compared literally.
+  if (listener.websocket && !parts.path.empty()) listener.websocket->path = parts.path;
 
   HostPort address{{}, listener.port};
-  if (const auto reason = read_host_port(authority, address); !reason.empty())
+  if (const auto reason = read_host_port(parts.authority, address); !reason.empty())
     return refused(reason);
   listener.host = std::move(address.host);
   listener.port = address.port;

@@ -1,6 +1,7 @@
 #include "config/options/secret_values.hpp"
 
 #include "base/text.hpp"
+#include "config/url.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -20,9 +21,9 @@ std::string without_secrets(std::string_view key, std::string_view value) {
   const bool is_url = key == "auth.http_url" || key == "witness.etcd" || key == "kubernetes.api";
   if (is_url && value.find('@') != value.npos) return hidden_after(value, value.find(':'));
   if (key != "auth.http_url") return std::string(value);
-  const std::size_t mark = value.find("://");
-  const std::size_t host = mark == value.npos ? 0 : mark + 3;
-  return hidden_after(value, value.find_first_of("/?", host));
+  const UrlParts url = split_url(value);
+  const std::size_t secret_size = url.path.size() + url.query.size();
+  return hidden_after(value, secret_size == 0 ? value.npos : value.size() - secret_size);
 }
 
 std::string without_arguments(std::string_view text) {
