@@ -66,19 +66,14 @@ Result<void> check_websocket_response(std::string_view head, std::string_view ke
   if (response->status != 101)
     return failure("the server responds with HTTP {}: {}", response->status,
                    websocket_advice(response->status));
-  const auto field = [&](std::string_view wanted) {
-    std::string values;  // A repeated field is a list, and so matches nothing below.
-    for (const auto& [name, value] : response->fields)
-      if (equals_ignoring_case(name, wanted)) append_item(values, value, ",");
-    return values;
-  };
-  if (!equals_ignoring_case(field("Upgrade"), "websocket") ||
-      field("Sec-WebSocket-Accept") != websocket_accept(key))
+  // A repeated field is a list, and so matches nothing below.
+  if (!equals_ignoring_case(response->field("Upgrade"), "websocket") ||
+      response->field("Sec-WebSocket-Accept") != websocket_accept(key))
     return failure(
         "the response has a wrong Upgrade or Sec-WebSocket-Accept: this is not a WebSocket");
-  if (!field("Sec-WebSocket-Extensions").empty())
+  if (!response->field("Sec-WebSocket-Extensions").empty())
     return failure("the server uses a WebSocket extension that was not offered");
-  if (field("Sec-WebSocket-Protocol") != "mqtt")
+  if (response->field("Sec-WebSocket-Protocol") != "mqtt")
     return failure(
         "the WebSocket at this path does not have the subprotocol mqtt; check the path of the "
         "address");

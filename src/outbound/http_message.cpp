@@ -6,105 +6,27 @@
 #include <algorithm>
 #include <utility>
 
+#include <boost/beast/http/basic_parser.hpp>
+#include <boost/version.hpp>
+
 namespace tandemq {
 namespace {
 
 constexpr std::string_view kLineEnd = "\r\n";
 constexpr std::string_view kHeadEnd = "\r\n\r\n";
+// The most bytes of a head, of the line before a chunk, or of a trailer.
+constexpr std::uint32_t kUnparsedMax = 128U << 10U;
 
-struct Head {
-  int status = 0;
-  std::optional<std::size_t> body_size;
-  bool chunked = false;
-  bool stays_open = true;
-};
+namespace http = boost::beast::http;
+using BeastError = boost::beast::error_code;
+using BeastText = boost::beast::string_view;
 
-using Parsed = Result<std::optional<HttpResponse>>;
+std::string_view from_beast(BeastText text) {
+  return {text.data(), text.size()};
+}
 
 bool is_http_token(std::string_view text) {
   return !text.empty() && is_alphanumeric_or("!#$%&'*+-.^_`|~", text);
-}
-
-// Returns the status of a line such as "HTTP/1.1 200 OK". The reason phrase is optional.
-std::optional<int> status_of(std::string_view line) {
-  constexpr std::string_view kBegin = "HTTP/1.";
-  constexpr std::size_t kDigits = 3;
-  const std::size_t at = kBegin.size() + 2;
-  if (!line.starts_with(kBegin) || line.size() < at + kDigits || line[at - 1] != ' ')
-    return std::nullopt;
-  if (line.size() > at + kDigits && line[at + kDigits] != ' ') return std::nullopt;
-  const auto status = parse_number<std::size_t>(line.substr(at, kDigits));
-  if (!status) return std::nullopt;
-  return static_cast<int>(*status);
-}
-
-Result<void> parse_field(std::string_view line, Head& head) {
-  const std::size_t colon = line.find(':');
-  if (colon == 0 || colon == std::string_view::npos) return failure("a header that is not valid");
-  const std::string name = to_lower(line.substr(0, colon));
-  const std::string value = to_lower(trim(line.substr(colon + 1), kBlanks));
-  if (name == "content-length") {
-    const auto size = parse_number<std::size_t>(value);
-    if (!size || (head.body_size && head.body_size != size))
-      return failure("a Content-Length that is not valid");
-    head.body_size = size;
-  } else if (name == "transfer-encoding") {
-    if (value != "chunked") return failure("a Transfer-Encoding that we did not ask for");
-    head.chunked = true;
-  } else if (name == "connection" && value == "close") {
-    head.stays_open = false;
-  }
-  return {};
-}
-
-Result<Head> parse_head(std::string_view text) {
-  Head head;
-  std::size_t end = text.find(kLineEnd);
-  const std::string_view first = text.substr(0, end);
-  const auto status = status_of(first);
-  if (!status) return failure("no valid HTTP/1.1 response");
-  head.status = *status;
-  head.stays_open = first.starts_with("HTTP/1.1");
-  while (end != std::string_view::npos) {
-    text.remove_prefix(end + kLineEnd.size());
-    end = text.find(kLineEnd);
-    if (auto parsed = parse_field(text.substr(0, end), head); !parsed)
-      return tl::unexpected(parsed.error());
-  }
-  // Two ways to delimit the body allow request smuggling.
-  if (head.chunked && head.body_size) return failure("both a Content-Length and chunks");
-  return head;
-}
-
-Parsed more_unless(bool ended) {
-  if (ended) return failure("a response that ends before it is complete");
-  return std::nullopt;
-}
-
-HttpResponse response_of(const Head& head, std::string body, bool surplus) {
-  return {head.status, std::move(body), head.stays_open && !surplus};
-}
-
-Parsed parse_chunks(const Head& head, std::string_view rest, bool ended) {
-  std::string body;
-  while (true) {
-    const std::size_t line_end = rest.find(kLineEnd);
-    if (line_end == std::string_view::npos) return more_unless(ended);
-    const std::string_view line = rest.substr(0, line_end);
-    const auto size = parse_number<std::size_t>(trim(line.substr(0, line.find(';')), kBlanks), 16);
-    if (!size || *size > kHttpResponseMax) return failure("a chunk whose size is not valid");
-    if (*size == 0) break;
-    rest.remove_prefix(line_end + kLineEnd.size());
-    if (rest.size() < *size + kLineEnd.size()) return more_unless(ended);
-    if (rest.substr(*size, kLineEnd.size()) != kLineEnd)
-      return failure("a chunk that does not match its size");
-    body += rest.substr(0, *size);
-    rest.remove_prefix(*size + kLineEnd.size());
-  }
-  // Skip the line of the last chunk, any trailer fields, and the empty line.
-  const std::size_t end = rest.find(kHeadEnd);
-  if (end == std::string_view::npos) return more_unless(ended);
-  return response_of(head, std::move(body), rest.size() > end + kHeadEnd.size());
 }
 
 // Returns the first line of a head and adds its fields, or returns "" if the head is malformed.
@@ -134,6 +56,113 @@ std::string_view split_head(std::string_view text, HttpFields& fields) {
 
 }  // namespace
 
+// Beast's parser with callbacks that ignore everything. Unlike http::parser, it needs no container
+// of fields, which would throw an exception for a long one.
+template <bool kIsRequest>
+class BeastParser : public http::basic_parser<kIsRequest> {
+  void on_request_impl(http::verb, BeastText, BeastText, int, BeastError&) override {}
+  void on_response_impl(int, BeastText, int, BeastError&) override {}
+  void on_header_impl(BeastError&) override {}
+  void on_body_init_impl(const boost::optional<std::uint64_t>&, BeastError&) override {}
+  std::size_t on_body_impl(BeastText bytes, BeastError&) override { return bytes.size(); }
+  void on_chunk_header_impl(std::uint64_t, BeastText, BeastError&) override {}
+  std::size_t on_chunk_body_impl(std::uint64_t, BeastText bytes, BeastError& error) override {
+    return on_body_impl(bytes, error);
+  }
+#if BOOST_VERSION >= 109000
+  void on_trailer_field_impl(http::field, BeastText, BeastText, BeastError&) override {}
+#endif
+  void on_finish_impl(BeastError&) override {}
+};
+
+struct HttpResponseParser::Impl : BeastParser<false> {
+  // Passes `unparsed` to Beast until that needs more bytes, and returns the error otherwise.
+  BeastError parse() {
+    if (!is_header_done() && !prepare_head()) return {};
+    // Beast 1.74 fails an assertion if it is given an incomplete last chunk of fewer bytes again.
+    if (needs_more && unparsed.size() < std::string_view("0\r\n\r\n").size()) return {};
+    BeastError error;
+    boost::asio::const_buffer rest(unparsed.data(), unparsed.size());
+    while (!error && !is_done() && rest.size() > 0) rest += put(rest, error);
+    unparsed.erase(0, unparsed.size() - rest.size());
+    needs_more = error == http::error::need_more;
+    return needs_more ? BeastError() : error;
+  }
+
+  // Returns whether the whole head has arrived. Beast's limit applies only to a head in one piece.
+  bool prepare_head() {
+    // Some servers leave out the space before an empty reason phrase, which Beast requires.
+    constexpr std::size_t kStatusEnd = std::string_view("HTTP/1.1 200").size();
+    if (unparsed.find(kLineEnd) == kStatusEnd) unparsed.insert(kStatusEnd, 1, ' ');
+    return unparsed.find(kHeadEnd) != std::string::npos;
+  }
+
+  void on_response_impl(int status, BeastText, int, BeastError&) override { head.status = status; }
+  void on_field_impl(http::field known, BeastText name, BeastText value,
+                     BeastError& error) override {
+    if (is_header_done()) return;  // A trailer must not add to the head.
+    // Beast would pass on the body of any other encoding without decoding it.
+    if (known == http::field::transfer_encoding &&
+        !equals_ignoring_case(from_beast(value), "chunked"))
+      error = http::error::bad_transfer_encoding;
+    head.fields.emplace_back(from_beast(name), from_beast(value));
+  }
+  void on_header_impl(BeastError&) override {
+    may_continue =
+        head.status < 200 || (is_done() && (chunked() || content_length().value_or(0) > 0));
+  }
+  std::size_t on_body_impl(BeastText bytes, BeastError&) override {
+    body->append(from_beast(bytes));
+    return bytes.size();
+  }
+
+  HttpResponseHead head;
+  std::string unparsed;
+  std::string* body = nullptr;  // The output of the current call.
+  bool needs_more = false;
+  // Whether more bytes may follow the response: it is an interim one, or announces a body that its
+  // status forbids. The next request must not take those bytes for its own response.
+  bool may_continue = false;
+};
+
+HttpResponseParser::HttpResponseParser(std::uint64_t body_max) : impl_(std::make_unique<Impl>()) {
+  impl_->header_limit(kUnparsedMax);
+  impl_->body_limit(body_max);
+}
+
+HttpResponseParser::~HttpResponseParser() = default;
+
+Result<void> HttpResponseParser::put(std::string_view bytes, bool ended, std::string& body) {
+  impl_->unparsed += bytes;
+  impl_->body = &body;
+  BeastError error = impl_->parse();
+  if (error == http::error::body_limit || impl_->unparsed.size() > kUnparsedMax)
+    return failure("a response that is too long");
+  if (error) return failure("no valid HTTP/1.1 response: {}", error.message());
+  if (ended && impl_->is_header_done() && !is_complete()) impl_->put_eof(error);
+  if (ended && !is_complete()) return failure("a response that ends before it is complete");
+  return {};
+}
+
+const HttpResponseHead* HttpResponseParser::head() const {
+  return impl_->is_header_done() ? &impl_->head : nullptr;
+}
+
+bool HttpResponseParser::is_complete() const {
+  return impl_->is_done();
+}
+
+bool HttpResponseParser::stays_open() const {
+  return is_complete() && impl_->keep_alive() && impl_->unparsed.empty() && !impl_->may_continue;
+}
+
+std::string HttpResponseHead::field(std::string_view name) const {
+  std::string values;
+  for (const auto& [key, value] : fields)
+    if (equals_ignoring_case(key, name)) append_item(values, value, ",");
+  return values;
+}
+
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token) {
   std::string text =
@@ -144,22 +173,11 @@ std::string http_text(const HttpRequest& request, const std::string& host,
 }
 
 Result<std::optional<HttpResponse>> parse_http_response(std::string_view bytes, bool ended) {
-  const std::size_t head_end = bytes.find(kHeadEnd);
-  if (head_end == std::string_view::npos) return more_unless(ended);
-  const Result<Head> head = parse_head(bytes.substr(0, head_end));
-  if (!head) return tl::unexpected(head.error());
-  const std::string_view rest = bytes.substr(head_end + kHeadEnd.size());
-  if (head->status == 204 && !head->chunked && !head->body_size)  // RFC 9112 section 6.3.
-    return response_of(*head, {}, !rest.empty());
-  if (head->chunked) return parse_chunks(*head, rest, ended);
-  if (!head->body_size) {
-    if (!ended) return std::nullopt;
-    return response_of(*head, std::string(rest), true);
-  }
-  if (*head->body_size > kHttpResponseMax) return failure("a response that is too long");
-  if (rest.size() < *head->body_size) return more_unless(ended);
-  return response_of(*head, std::string(rest.substr(0, *head->body_size)),
-                     rest.size() > *head->body_size);
+  HttpResponseParser parser(kHttpResponseMax);
+  std::string body;
+  if (auto parsed = parser.put(bytes, ended, body); !parsed) return tl::unexpected(parsed.error());
+  if (!parser.is_complete()) return std::nullopt;
+  return HttpResponse{parser.head()->status, std::move(body), parser.stays_open()};
 }
 
 std::optional<HttpRequestHead> split_request_head(std::string_view text) {
@@ -177,10 +195,10 @@ std::optional<HttpRequestHead> split_request_head(std::string_view text) {
 }
 
 std::optional<HttpResponseHead> split_response_head(std::string_view text) {
-  HttpFields fields;
-  const auto status = status_of(split_head(text, fields));
-  if (!status) return std::nullopt;
-  return HttpResponseHead{*status, std::move(fields)};
+  HttpResponseParser parser;
+  std::string body;
+  if (!parser.put(text, false, body) || parser.head() == nullptr) return std::nullopt;
+  return *parser.head();
 }
 
 bool is_http_text(std::string_view bytes) {

@@ -1,13 +1,14 @@
-// http_message: formats an HTTP/1.1 request and parses its response. It supports the three
-// ways in which RFC 9112 delimits a body: Content-Length, chunks and the end of the connection. The
-// input is untrusted, and the reader limits it to kHttpResponseMax. It also splits the heads of
-// requests, for our servers, and of responses to handshakes. Pure functions; any thread.
+// http_message: formats an HTTP/1.1 request and parses its response (RFC 9112), for all our
+// clients. It also splits the heads of requests. The input is untrusted. Boost.Beast does the
+// parsing, and is kept out of this header because it compiles slowly. Nothing here does I/O; any
+// thread.
 #pragma once
 
 #include "base/result.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -30,6 +31,36 @@ struct HttpRequest {
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token);
 
+struct HttpResponseHead {
+  int status = 0;
+  std::vector<std::pair<std::string, std::string>> fields;  // Names and trimmed values.
+
+  // Returns the values of all fields with this name in any case, joined by commas.
+  [[nodiscard]] std::string field(std::string_view name) const;
+};
+
+// Parses one response as its bytes arrive. One thread at a time.
+class HttpResponseParser {
+ public:
+  explicit HttpResponseParser(std::uint64_t body_max = UINT64_MAX);  // Bytes.
+  ~HttpResponseParser();
+
+  // Parses the next bytes, and appends their share of the body to `body`. `ended` says that the
+  // server has closed the connection after them. Fails if the response is invalid, too long or cut
+  // short; the error never quotes the server. Do not call it again after a failure.
+  Result<void> put(std::string_view bytes, bool ended, std::string& body);
+
+  // Returns the head, or null until a whole valid head has arrived.
+  [[nodiscard]] const HttpResponseHead* head() const;
+  [[nodiscard]] bool is_complete() const;
+  // Returns whether the response is complete, and its connection can serve another request.
+  [[nodiscard]] bool stays_open() const;
+
+ private:
+  struct Impl;
+  const std::unique_ptr<Impl> impl_;
+};
+
 struct HttpResponse {
   int status = 0;
   std::string body;
@@ -37,7 +68,8 @@ struct HttpResponse {
 };
 
 // Parses the bytes received so far. Returns nothing if more are needed, and an error if they are
-// invalid. `ended` says that the server has closed the connection.
+// invalid or announce a body above kHttpResponseMax. `ended` says that the server has closed the
+// connection.
 Result<std::optional<HttpResponse>> parse_http_response(std::string_view bytes, bool ended);
 
 using HttpFields = std::vector<std::pair<std::string_view, std::string_view>>;
@@ -48,11 +80,6 @@ struct HttpRequestHead {
   std::string_view target;
   std::string_view version;
   HttpFields fields;  // Names and trimmed values.
-};
-
-struct HttpResponseHead {
-  int status = 0;
-  HttpFields fields;
 };
 
 // Splits a request line and its header fields. Returns nothing if they are malformed, or if the

@@ -98,6 +98,39 @@ TEST_CASE("a line of any length is no harm") {
   CHECK(is_refused(line + "\r\n\r\n"));
 }
 
+TEST_CASE("a response is the same in pieces of any size") {
+  const std::string chunked = std::string(kOkHead) + "Transfer-Encoding: chunked\r\n\r\n";
+  for (const std::string& bytes :
+       {chunked + "0\r\n\r\n", chunked + "1\r\na\r\n2;x=y\r\nbc\r\n0\r\nLate: x\r\n\r\n",
+        std::string("HTTP/1.1 200\r\nContent-Length: 3\r\n\r\nabc"),
+        std::string("HTTP/1.1 204\r\n\r\n")})
+    for (std::size_t size = 1; size <= bytes.size(); ++size) {
+      CAPTURE(bytes);
+      CAPTURE(size);
+      HttpResponseParser parser;
+      std::string body;
+      for (std::size_t at = 0; at < bytes.size(); at += size) {
+        REQUIRE_FALSE(parser.is_complete());
+        REQUIRE(parser.put(bytes.substr(at, size), false, body).has_value());
+      }
+      REQUIRE(parser.stays_open());
+      CHECK(body == whole(bytes).body);
+      CHECK(parser.head()->field("Late").empty());
+    }
+}
+
+TEST_CASE("a head, the line of a chunk and a trailer cannot grow without end") {
+  const std::string chunked = std::string(kOkHead) + "Transfer-Encoding: chunked\r\n\r\n";
+  for (const std::string& start : {std::string(kOkHead), chunked + "1;", chunked + "0\r\nX: "})
+    CHECK(is_refused(start + std::string(3 * kHttpResponseMax, 'a')));
+}
+
+TEST_CASE("a connection is not used again if more of the response may follow") {
+  CHECK_FALSE(whole("HTTP/1.1 100 Continue\r\n\r\n").stays_open);
+  CHECK_FALSE(whole("HTTP/1.1 204 No Content\r\nContent-Length: 1\r\n\r\n").stays_open);
+  CHECK_FALSE(whole("HTTP/1.1 304 Not Modified\r\nTransfer-Encoding: chunked\r\n\r\n").stays_open);
+}
+
 TEST_CASE("a response with status 204 ends with its head") {
   CHECK(whole("HTTP/1.1 204 No Content\r\n\r\n").status == 204);
 }
