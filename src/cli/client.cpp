@@ -5,14 +5,14 @@
 #include "base/platform.hpp"
 #include "base/utf8.hpp"
 #include "cli/terminal.hpp"
+#include "os/unix_socket_file.hpp"
+#include "outbound/http_message.hpp"
 
 #include <algorithm>
 #include <cerrno>
-#include <csignal>
 #include <cstring>
 #include <utility>
 
-#include <httplib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -20,9 +20,9 @@
 namespace tandemq {
 namespace {
 
-constexpr int kAnyPort = 1;           // httplib needs a port, but a Unix socket has none.
 constexpr uid_t kOverflowId = 65534;  // The user and group that own nothing.
 constexpr Milliseconds kLiveTimeout = Days(3650);
+constexpr std::size_t kAdminReadBytes = 64U << 10U;
 
 std::string path_of(std::string_view command) {
   std::string path = "/v1/" + std::string(command);
@@ -72,59 +72,57 @@ bool pass_lines(std::string& text, const AdminClient::LineReader& read_line) {
   return keep_reading;
 }
 
+// Sends as much as the broker accepts. A broker that refuses a request early still responds to it.
+void send_admin_request(const Descriptor& socket, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t count = ::send(socket.number(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    if (count < 0 && errno != EINTR) return;
+    if (count > 0) bytes.remove_prefix(static_cast<std::size_t>(count));
+  }
+}
+
 }  // namespace
 
 Result<void> AdminClient::run(std::string_view command, const Json& arguments, bool live,
                               const LineReader& read_line) const {
-  auto done = send(command, arguments, live, read_line);
+  const ByteReader read_bytes = [&](std::string& unread) { return pass_lines(unread, read_line); };
+  auto done = send(command, arguments, live, read_bytes);
   if (done || !confirms_ || done.error().cause != Error::Cause::needs_force) return done;
   const std::string& refusal = done.error().text;
   if (!user_confirms(refusal.substr(0, refusal.rfind(kForceAdvice)) + "Go ahead?"))
     return failure("Nothing was changed.");
   Json forced = arguments;
   forced["force"] = true;
-  return send(command, forced, live, read_line);
+  return send(command, forced, live, read_bytes);
 }
 
 Result<void> AdminClient::send(std::string_view command, const Json& arguments, bool live,
-                               const LineReader& read_line) const {
+                               const ByteReader& read_bytes) const {
   constexpr int kHttpOk = 200;
-  httplib::Client client(socket_path_, kAnyPort);
-  client.set_address_family(AF_UNIX);
-  client.set_read_timeout(live ? kLiveTimeout : timeout_);
-  int status = 0;
-  bool needs_force = false;
-  bool stopped = false;  // Whether the reader has cancelled the command.
-  std::string text;
-  httplib::Request request;
-  request.method = "POST";
-  request.path = path_of(command);
-  request.headers.emplace("Host", "localhost");
-  request.headers.emplace("Content-Type", "application/json");
   static const std::string person = sanitize(login_name());
-  request.headers.emplace("From", person);
-  request.body = json_text(arguments);
-  // The broker may close the connection while the request is being sent, so SIGPIPE is ignored. It
-  // is restored when the response begins, because a closed standard output must end the program.
-  const auto on_closed_pipe = std::signal(SIGPIPE, SIG_IGN);
-  request.response_handler = [&](const httplib::Response& response) {
-    std::signal(SIGPIPE, on_closed_pipe);
-    status = response.status;
-    needs_force = response.has_header(kNeedsForceHeader);
-    return true;
-  };
-  request.content_receiver = [&](const char* data, std::size_t size, std::uint64_t, std::uint64_t) {
-    text.append(data, size);
-    if (status == kHttpOk) stopped = !pass_lines(text, read_line);
-    return !stopped;
-  };
-  const httplib::Result result = client.send(request);
-  std::signal(SIGPIPE, on_closed_pipe);
-  if (stopped) return {};
-  if (status != 0 && status != kHttpOk)
-    return tl::unexpected(error_of_response(status, needs_force, text));
-  if (result) return {};
-  if (result.error() == httplib::Error::Connection) return tl::unexpected(no_broker(socket_path_));
+  const HttpRequest request{.path = path_of(command), .body = json_text(arguments), .from = person};
+  const Descriptor socket = connect_unix_socket(socket_path_, live ? kLiveTimeout : timeout_);
+  if (!socket) return tl::unexpected(no_broker(socket_path_));
+  send_admin_request(socket, http_text(request, "localhost", ""));
+  HttpResponseParser response;
+  int status = 0;
+  std::string buffer(kAdminReadBytes, '\0');
+  std::string body;
+  while (!response.is_complete()) {
+    const ssize_t count = ::recv(socket.number(), buffer.data(), buffer.size(), 0);
+    if (count < 0 && errno == EINTR) continue;
+    if (count < 0) break;
+    const auto parsed =
+        response.put({buffer.data(), static_cast<std::size_t>(count)}, count == 0, body);
+    if (response.head() != nullptr) status = response.head()->status;
+    if (status == kHttpOk && !read_bytes(body)) return {};
+    if (!parsed) break;
+  }
+  if (status != 0 && status != kHttpOk) {
+    const bool needs_force = !response.head()->field(kNeedsForceHeader).empty();
+    return tl::unexpected(error_of_response(status, needs_force, body));
+  }
+  if (response.is_complete()) return {};
   if (status == 0)
     return failure(
         fmt::format("the broker on '{}' does not respond. It may be stopping, or reading its data "

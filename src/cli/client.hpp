@@ -22,6 +22,9 @@ class AdminClient {
  public:
   // Receives each line as it arrives, without its line feed. Returns false to cancel the command.
   using LineReader = std::function<bool(std::string_view line)>;
+  // Receives the unread bytes of a response whenever more have arrived, and removes those that it
+  // has used. Returns false to cancel the command.
+  using ByteReader = std::function<bool(std::string& unread)>;
 
   // `timeout` is the longest wait for data from the broker. The broker itself gives up on a command
   // after 5 s.
@@ -36,6 +39,9 @@ class AdminClient {
   // there is no timeout. Cancelling through `read_line` counts as success.
   Result<void> run(std::string_view command, const Json& arguments, bool live,
                    const LineReader& read_line) const;
+  // Works like run() for a response that is not only lines, but never asks the user.
+  Result<void> send(std::string_view command, const Json& arguments, bool live,
+                    const ByteReader& read_bytes) const;
   // Runs a command whose response is one object, and returns that object.
   [[nodiscard]] Result<Json> ask(std::string_view command,
                                  const Json& arguments = Json::object()) const;
@@ -47,9 +53,6 @@ class AdminClient {
   [[nodiscard]] const std::string& socket_path() const { return socket_path_; }
 
  private:
-  Result<void> send(std::string_view command, const Json& arguments, bool live,
-                    const LineReader& read_line) const;
-
   std::string socket_path_;
   Milliseconds timeout_;
   bool confirms_ = false;

@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -78,6 +79,19 @@ void UnixSocketFile::remove() {
   const ino_t ours = std::exchange(inode_, 0);
   if (ours != 0 && ::lstat(path_.c_str(), &status) == 0 && status.st_ino == ours)
     ::unlink(path_.c_str());
+}
+
+Descriptor connect_unix_socket(const std::string& path, Milliseconds timeout) {
+  const sockaddr_un address = address_of(path);
+  Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (!socket || path.empty() || path.size() >= sizeof address.sun_path) return {};
+  const auto ms = std::max(timeout, Milliseconds(1)).count();  // The kernel takes 0 for no limit.
+  const timeval limit{ms / 1'000, ms % 1'000 * 1'000};
+  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
+    ::setsockopt(socket.number(), SOL_SOCKET, option, &limit, sizeof limit);
+  if (::connect(socket.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
+    return {};
+  return socket;
 }
 
 std::string unix_peer_text(int socket) {

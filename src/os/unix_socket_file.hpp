@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "os/descriptor.hpp"
 
 #include <cstdint>
@@ -34,6 +35,10 @@ class UnixSocketFile {
   const std::uint32_t mode_;
   ino_t inode_ = 0;  // The inode of the file that open() created; 0 if there is none.
 };
+
+// Returns a blocking connection to the socket at `path`, or an empty descriptor. Connecting, and
+// each later send or receive, fails after `timeout`.
+Descriptor connect_unix_socket(const std::string& path, Milliseconds timeout);
 
 // Describes the process at the other end, "unix:uid=1000,pid=42", or returns "unix" on an error.
 std::string unix_peer_text(int socket);

@@ -168,6 +168,7 @@ std::string http_text(const HttpRequest& request, const std::string& host,
   std::string text =
       fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nContent-Type: {}\r\nContent-Length: {}\r\n",
                   request.method, request.path, host, request.content_type, request.body.size());
+  if (!request.from.empty()) text += fmt::format("From: {}\r\n", request.from);
   if (!token.empty()) text += fmt::format("Authorization: {}\r\n", token);
   return fmt::format("{}\r\n{}", text, request.body);
 }

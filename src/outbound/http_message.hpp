@@ -24,6 +24,7 @@ struct HttpRequest {
   std::string body;
   std::string_view method = "POST";  // A string literal, like content_type.
   std::string_view content_type = "application/json";
+  std::string from{};  // The From header, which must have no control characters; empty for none.
 };
 
 // Returns the text of a request, with head and body. An empty `token` omits the Authorization
