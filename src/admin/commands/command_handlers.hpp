@@ -27,6 +27,17 @@ using RowSource = std::function<bool(std::vector<Json>& rows)>;
 using RowsHandler = std::function<Result<RowSource>(const Json& arguments)>;
 inline constexpr Milliseconds kRowsWait = 200ms;
 
+// Returns a row as it appears in a response: one line of JSON. A Json::binary() row becomes the
+// line
+// {"binary": SIZE} and then its bytes, unencoded. Only `backup stream` has such rows.
+inline std::string encode_response_row(const Json& row) {
+  if (!row.is_binary()) return json_text(row) + "\n";
+  const auto& bytes = row.get_binary();
+  std::string text = json_text(Json{{"binary", bytes.size()}}) + "\n";
+  text.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+  return text;
+}
+
 // A file that a command has prepared. Browsers save only the response to a GET request directly to
 // the disk, so the command returns a URL: kDownloadPath and a ticket that works once.
 struct Download {

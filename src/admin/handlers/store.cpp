@@ -2,7 +2,6 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/store_copy.hpp"
-#include "base/base64.hpp"
 #include "core/disk_guard.hpp"
 #include "recovery/reports.hpp"
 
@@ -38,8 +37,8 @@ Result<Json> show_store(const AdminContext& admin, const Json& arguments) {
 }
 
 // Sends a backup as rows: {"progress"} while a thread makes and verifies a copy of the store, then
-// for each file {"name", "size"} and its {"data"}, and at last {"done"}. An empty row shows that
-// the broker is alive.
+// for each file {"name", "size"} and its bytes in binary rows, and at last {"done"}. An empty row
+// shows that the broker is alive.
 class BackupStream {
  public:
   explicit BackupStream(const AdminContext& admin) : copy_(admin) {}
@@ -64,11 +63,13 @@ class BackupStream {
 
  private:
   bool send_data(std::vector<Json>& rows) {
-    constexpr std::uint64_t kRowBytes = 48U << 10U;
-    std::string bytes(std::min(left_, kRowBytes), '\0');
-    if (!file_.read(bytes.data(), static_cast<std::streamsize>(bytes.size()))) return fail(rows);
+    constexpr std::uint64_t kRowBytes = 256U << 10U;
+    std::vector<std::uint8_t> bytes(std::min(left_, kRowBytes));
+    if (!file_.read(reinterpret_cast<char*>(bytes.data()),
+                    static_cast<std::streamsize>(bytes.size())))
+      return fail(rows);
     left_ -= bytes.size();
-    rows.push_back({{"data", encode_base64(bytes)}});
+    rows.push_back(Json::binary(std::move(bytes)));
     return true;
   }
 

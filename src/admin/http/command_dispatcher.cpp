@@ -290,7 +290,7 @@ std::string CommandDispatcher::start_rows(const RowsHandler& handler, const Json
     std::vector<Json> rows;
     const bool more = next(rows);
     std::string lines;
-    for (const Json& row : rows) lines += json_text(row) + "\n";
+    for (const Json& row : rows) lines += encode_response_row(row);
     if (!lines.empty() && !sink.write(lines.data(), lines.size())) return false;
     if (!more) sink.done();
     return true;

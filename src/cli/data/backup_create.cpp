@@ -1,9 +1,9 @@
 #include "cli/data/backup_create.hpp"
 
-#include "base/base64.hpp"
 #include "base/c_ptr.hpp"
 #include "base/fmt.hpp"
 #include "base/platform.hpp"
+#include "base/text.hpp"
 #include "cli/data/backup_config.hpp"
 #include "cli/setup/pair_wire.hpp"
 #include "os/files.hpp"
@@ -57,33 +57,55 @@ class UnfinishedBackup {
   CPtr<std::FILE, ::fclose> file_;
 };
 
-// Passes the rows of `backup stream` to the writer.
+// Passes the rows of `backup stream` to the writer. See encode_response_row() for their format.
 class StoreReceiver {
  public:
   StoreReceiver(BackupWriter& writer, Instant now, const OnProgress& progress)
       : writer_(writer), now_(now), progress_(progress) {}
 
-  Result<void> on_line(std::string_view line) {
+  // Removes the complete lines and the bytes of files from `unread`, and handles them.
+  Result<void> take(std::string& unread) {
     if (is_interrupted()) return failure("interrupted");
-    const Json row = parse_json(line).value_or(Json());
-    const auto has_text = [&](const char* key) {
-      return row.contains(key) && row[key].is_string();
-    };
-    if (has_text("error")) return failure(text_of(row, "error"));
-    if (has_text("progress")) progress_(text_of(row, "progress"));
-    if (has_text("name") && row.contains("size") && row["size"].is_number_unsigned())
-      return begin(text_of(row, "name"), row["size"].get<std::uint64_t>());
-    if (has_text("data")) {
-      const auto bytes = decode_base64(row["data"].get_ref<const std::string&>());
-      return bytes ? writer_.write(*bytes) : failure("the broker has sent invalid base64");
+    std::string_view rest = unread;
+    Result<void> done;
+    while (done && !rest.empty()) {
+      if (binary_left_ > 0) {
+        const std::string_view bytes = rest.substr(0, binary_left_);
+        rest.remove_prefix(bytes.size());
+        binary_left_ -= bytes.size();
+        done = writer_.write(bytes);
+      } else {
+        if (rest.find('\n') == std::string_view::npos) break;
+        done = on_line(take_until(rest, '\n'));
+      }
     }
-    is_complete_ = row.contains("done");
-    return {};
+    unread.erase(0, unread.size() - rest.size());
+    return done;
   }
 
   [[nodiscard]] bool is_complete() const { return is_complete_; }
 
  private:
+  Result<void> on_line(std::string_view line) {
+    const Json row = parse_json(line).value_or(Json());
+    const auto has_text = [&](const char* key) {
+      return row.contains(key) && row[key].is_string();
+    };
+    const auto has_size = [&](const char* key) {
+      return row.contains(key) && row[key].is_number_unsigned();
+    };
+    is_complete_ = row.contains("done");
+    if (has_text("error")) return failure(text_of(row, "error"));
+    if (has_text("progress")) progress_(text_of(row, "progress"));
+    if (has_text("name") && has_size("size"))
+      return begin(text_of(row, "name"), row["size"].get<std::uint64_t>());
+    if (has_size("binary")) binary_left_ = row["binary"].get<std::size_t>();
+    if (has_text("data"))
+      return failure(
+          "the broker is older than tandemqctl; restart it, or use the tandemqctl of its version");
+    return {};
+  }
+
   Result<void> begin(const std::string& name, std::uint64_t size) {
     if (!is_data_name(name))
       return failure("the broker has sent the name '{}', which is not allowed", name);
@@ -95,6 +117,7 @@ class StoreReceiver {
   BackupWriter& writer_;
   const Instant now_;
   const OnProgress& progress_;
+  std::size_t binary_left_ = 0;  // The bytes of the current binary row that have yet to arrive.
   bool is_complete_ = false;
 };
 
@@ -117,8 +140,8 @@ Result<void> write_backup_tar(const AdminClient& client, std::FILE* output, bool
   if (!done) return done;
   StoreReceiver receiver(writer, now, progress);
   const auto streamed =
-      client.run("backup stream", Json::object(), false, [&](std::string_view line) {
-        done = receiver.on_line(line);
+      client.send("backup stream", Json::object(), false, [&](std::string& unread) {
+        done = receiver.take(unread);
         return done.has_value();
       });
   if (!streamed) return streamed;

@@ -1,10 +1,10 @@
 """The backup as a tar file: what other tools make of it, and what is refused in it."""
 
-import base64
 import hashlib
 import http.server
 import io
 import json
+import random
 import socketserver
 import subprocess
 import tarfile
@@ -96,7 +96,37 @@ def test_a_hostile_entry_is_refused(saved, tmp_path):
     assert ctl_of(one).record(*restore)["messages"] == 1
 
 
-DATA = {"data": base64.b64encode(b"four").decode()}
+def test_a_backup_of_many_rows_keeps_arbitrary_bytes(daemon, tmp_path):
+    one = daemon()
+    with one.connected() as client:
+        for number in range(12):
+            payload = b'\n{"done":true}\n\r\n0\r\n\r\n' + random.Random(number).randbytes(60_000)
+            client.publish(f"hall/{number}", payload, 1, 1, retain=True)
+    ctl = ctl_of(one)
+    ctl.text("backup", "create", f"{tmp_path}/b.tar", "--store-only")
+    restored = ctl.record("backup", "restore", f"{tmp_path}/b.tar", f"--data-dir={tmp_path}/new")
+    assert restored["messages"] == 12
+
+
+DATA = b'{"binary":4}\nfour'
+
+
+def body_of(rows):
+    return b"".join(row if isinstance(row, bytes) else json.dumps(row).encode() + b"\n" for row in rows)
+
+
+def backup_from(response, directory, file):
+    """Runs `backup create` against a broker that sends this response, and returns the process."""
+    class Broker(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            self.rfile.read(int(self.headers["Content-Length"]))
+            self.wfile.write(response)
+
+    with socketserver.UnixStreamServer(str(directory / "socket"), Broker) as server:
+        threading.Thread(target=server.handle_request, daemon=True).start()
+        done = Ctl(directory / "socket").run("backup", "create", "--store-only", file)
+    (directory / "socket").unlink()
+    return done
 
 
 @pytest.mark.parametrize("rows, error", [
@@ -104,19 +134,28 @@ DATA = {"data": base64.b64encode(b"four").decode()}
     ([{"name": "store/../../planted", "size": 4}, DATA, {"done": True}], "not allowed"),
     ([{"name": "store/CURRENT", "size": 3}, DATA, {"done": True}], "longer than announced"),
     ([{"name": "store/CURRENT", "size": 5}, DATA, {"done": True}], "shorter than announced"),
+    ([{"name": "store/CURRENT", "size": 8}, DATA, {"error": "a bad disk"}], "a bad disk"),
+    ([{"name": "store/CURRENT", "size": 4}, {"data": "Zm91cg=="}], "older than tandemqctl"),
+    ([{"name": "store/CURRENT", "size": 99}, {"binary": 99}, {"done": True}], "not sent the whole"),
     ([{"name": "store/CURRENT", "size": 4}, DATA], "not sent the whole store")])
 @pytest.mark.once
 def test_a_hostile_broker_gets_nothing_into_a_backup(tmp_path, rows, error):
-    class Broker(http.server.BaseHTTPRequestHandler):
-        def do_POST(self):
-            self.rfile.read(int(self.headers["Content-Length"]))
-            lines = "".join(json.dumps(row) + "\n" for row in rows)
-            self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Length: {len(lines)}\r\n\r\n{lines}".encode())
+    body = body_of(rows)
+    response = b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%b" % (len(body), body)
+    done = backup_from(response, tmp_path, f"{tmp_path}/b.tar")
+    assert (done.returncode, done.stdout) == (1, b"") and error in done.stderr.decode()
+    assert not any(tmp_path.iterdir())
 
-    with socketserver.UnixStreamServer(str(tmp_path / "socket"), Broker) as server:
-        threading.Thread(target=server.handle_request, daemon=True).start()
-        assert error in Ctl(tmp_path / "socket").refused("backup", "create", f"{tmp_path}/b.tar")
-    assert [path.name for path in tmp_path.iterdir()] == ["socket"]
+
+@pytest.mark.once
+def test_a_truncated_transfer_never_looks_complete(tmp_path):
+    body = body_of([{"name": "store/CURRENT", "size": 8}, DATA, DATA, {"done": True}])
+    whole = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%b\r\n0\r\n\r\n" % (len(body), body)
+    done = backup_from(whole, tmp_path, "-")
+    assert done.returncode == 0 and b"fourfour" in done.stdout and b"SHA256SUMS" in done.stdout
+    for size in range(len(whole) - 1, whole.index(body), -3):
+        done = backup_from(whole[:size], tmp_path, "-")
+        assert done.returncode == 1 and b"SHA256SUMS" not in done.stdout, size
 
 
 def test_a_missed_night_is_a_problem_on_either_node(pair):
