@@ -2,6 +2,7 @@
 #include "os/process_limits.hpp"
 
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
 #include <string>
 #include <string_view>
@@ -40,5 +41,6 @@ void clear_environment() {
 int main(int argc, char** argv) {
   clear_environment();
   tandemq::raise_open_files_max();  // As in the daemon. A login shell allows only 1,024.
+  std::signal(SIGPIPE, SIG_IGN);    // As in the daemon.
   return doctest::Context(argc, argv).run();
 }

@@ -5,6 +5,7 @@
 #include "admin/http/http_loop.hpp"
 #include "admin/http/http_server.hpp"
 #include "cli/setup/pair_certificate.hpp"
+#include "tests/outbound/blocking_http.hpp"
 
 #include <future>
 #include <latch>
@@ -15,7 +16,6 @@
 #include <vector>
 
 #include <doctest/doctest.h>
-#include <httplib.h>
 #include <openssl/bio.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -24,10 +24,9 @@ using namespace tandemq;
 
 namespace {
 
-constexpr const char* kJsonBody = "application/json";
-const httplib::Headers kBrowser = {{"Accept", "text/html,*/*;q=0.8"}};
-const httplib::Headers kOperator = {{"Authorization", "Bearer operator"}};
-const httplib::Headers kViewer = {{"Authorization", "Bearer viewer"}};
+const tests::HttpHeaders kBrowser = {{"Accept", "text/html,*/*;q=0.8"}};
+const tests::HttpHeaders kOperator = {{"Authorization", "Bearer operator"}};
+const tests::HttpHeaders kViewer = {{"Authorization", "Bearer viewer"}};
 
 // Every command, answering with what it was asked.
 CommandHandlers console_echoes() {
@@ -104,21 +103,17 @@ class ConsoleServed {
     server.start(std::move(callbacks));
   }
   ~ConsoleServed() { server.stop(); }  // Before `calls_` goes, to which its threads write.
-  [[nodiscard]] httplib::Client client() const {
-    httplib::Client one("127.0.0.1", server.port());
-    one.set_read_timeout(60s);
-    return one;
+  [[nodiscard]] tests::BlockingHttp client() const { return {server.port()}; }
+  [[nodiscard]] tests::HttpAnswer get(const char* path, const tests::HttpHeaders& headers) const {
+    const auto answer = client().ask("GET", path, headers);
+    REQUIRE((answer.is_complete || answer.status == 304));
+    return answer;
   }
-  [[nodiscard]] httplib::Response get(const char* path, const httplib::Headers& headers) const {
-    const auto answer = client().Get(path, headers);
-    REQUIRE(answer);
-    return *answer;
-  }
-  [[nodiscard]] httplib::Response post(const char* path, const httplib::Headers& headers,
+  [[nodiscard]] tests::HttpAnswer post(const char* path, const tests::HttpHeaders& headers,
                                        const std::string& body) const {
-    const auto answer = client().Post(path, headers, body, kJsonBody);
-    REQUIRE(answer);
-    return *answer;
+    const auto answer = client().ask("POST", path, headers, body);
+    REQUIRE(answer.is_complete);
+    return answer;
   }
   std::vector<AdminCall> calls() {
     server.stop();
@@ -132,7 +127,7 @@ class ConsoleServed {
   std::vector<AdminCall> calls_;
 };
 
-std::string code_of(const httplib::Response& response) {
+std::string code_of(const tests::HttpAnswer& response) {
   const auto body = parse_json(response.body);
   REQUIRE(body);
   CHECK_FALSE(text_of(part_of(*body, "error"), "text").empty());
@@ -145,16 +140,16 @@ TEST_CASE("a browser gets the page and its files, others the text") {
   const ConsoleServed served;
   const auto page = served.get("/", kBrowser);
   CHECK(page.status == 200);
-  CHECK(page.get_header_value("Content-Type") == "text/html; charset=utf-8");
-  CHECK(page.get_header_value("Content-Security-Policy").starts_with("default-src 'none'; "));
-  CHECK(page.get_header_value("X-Content-Type-Options") == "nosniff");
+  CHECK(page.header("Content-Type") == "text/html; charset=utf-8");
+  CHECK(page.header("Content-Security-Policy").starts_with("default-src 'none'; "));
+  CHECK(page.header("X-Content-Type-Options") == "nosniff");
   CHECK(page.body == find_console_file("/")->bytes);
   CHECK(served.get("/", {}).body.starts_with("tandemq: /metrics "));
   for (const char* path : {"/console/app.js", "/console/style.css"}) {
     const auto file = served.get(path, {});
     CHECK(file.status == 200);
     CHECK(file.body == find_console_file(path)->bytes);
-    CHECK(served.get(path, {{"If-None-Match", file.get_header_value("ETag")}}).status == 304);
+    CHECK(served.get(path, {{"If-None-Match", file.header("ETag")}}).status == 304);
   }
   CHECK(served.get("/console/secret", {}).status == 404);
 }
@@ -182,7 +177,7 @@ TEST_CASE("an operator may kick a client, and a viewer may only look") {
   ConsoleServed served;
   CHECK(served.post("/v1/clients/kick", kOperator, R"({"client":"a"})").body ==
         "{\"client\":\"a\"}\n");
-  CHECK(served.client().Post("/v1/status", kViewer, "", kJsonBody)->status == 200);
+  CHECK(served.client().ask("POST", "/v1/status", kViewer, "").status == 200);
   for (const char* path : {"/v1/clients/kick", "/v1/queue/peek", "/v1/retained/get"})
     CHECK(code_of(served.post(path, kViewer, R"({"client":"a"})")) == "forbidden");
   CHECK(code_of(served.post("/v1/console", kOperator, "{}")) == "forbidden");
@@ -197,8 +192,8 @@ TEST_CASE("an operator may kick a client, and a viewer may only look") {
 
 TEST_CASE("without a token there is no answer, and each error has its code") {
   const ConsoleServed served;
-  const httplib::Headers old = {{"Authorization", "Bearer old"}};
-  const httplib::Headers guess = {{"Authorization", "Bearer guess"}};
+  const tests::HttpHeaders old = {{"Authorization", "Bearer old"}};
+  const tests::HttpHeaders guess = {{"Authorization", "Bearer guess"}};
   CHECK(code_of(served.post("/v1/status", {}, "{}")) == "no_session");
   CHECK(served.post("/v1/status", old, "{}").status == 401);
   CHECK(served.post("/v1/status", guess, "{}").status == 429);
@@ -220,10 +215,10 @@ TEST_CASE("a code becomes a session") {
 TEST_CASE("the cookie needs its header and the console's own origin") {
   const ConsoleServed served;
   const std::string line =
-      served.post("/v1/login", {}, R"({"code":"viewer"})").get_header_value("Set-Cookie");
+      served.post("/v1/login", {}, R"({"code":"viewer"})").header("Set-Cookie");
   CHECK(line.starts_with("tandemq=viewer; Max-Age="));
   CHECK(line.ends_with("; Path=/; HttpOnly; SameSite=Strict"));
-  const auto status = [&](httplib::Headers headers) {
+  const auto status = [&](tests::HttpHeaders headers) {
     headers.emplace("Cookie", "theme=dark; tandemq=viewer");
     return served.post("/v1/status", headers, "{}").status;
   };
@@ -237,14 +232,14 @@ TEST_CASE("the cookie needs its header and the console's own origin") {
 TEST_CASE("behind a proxy the page names its origin, which DNS rebinding must not explain") {
   const ConsoleServed served;
   const auto log_in = [&](const char* origin, const char* named, const char* site = "") {
-    const httplib::Headers headers = {
+    const tests::HttpHeaders headers = {
         {"Origin", origin}, {"X-Tandemq-Origin", named}, {"Sec-Fetch-Site", site}};
     return served.post("/v1/login", headers, R"({"code":"viewer"})");
   };
   for (const char* origin : {"https://mq.example", "http://192.0.2.7:8080", "http://[::1]"}) {
     const auto response = log_in(origin, origin);
     CHECK(response.status == 200);
-    CHECK(response.get_header_value("Set-Cookie").ends_with("; Secure") ==
+    CHECK(response.header("Set-Cookie").ends_with("; Secure") ==
           std::string_view(origin).starts_with("https"));
     CHECK(log_in(origin, "").status == 403);
     CHECK(log_in(origin, origin, "same-site").status == 403);
@@ -280,7 +275,7 @@ TEST_CASE("merged streams are checked and reported one by one") {
 
 TEST_CASE("the server names the author, and takes no path") {
   const ConsoleServed served;
-  const httplib::Headers admin = {{"Authorization", "Bearer admin"}};
+  const tests::HttpHeaders admin = {{"Authorization", "Bearer admin"}};
   CHECK(served.post("/v1/admin/delete", admin, R"({"name":"x","author":"reload on a"})").body ==
         "{\"name\":\"x\",\"author\":\"root, console\"}\n");
   CHECK(served.post("/v1/store/info", admin, R"({"data_dir":"/etc"})").status == 403);
@@ -312,20 +307,19 @@ TEST_CASE("beyond loopback the console needs TLS, and all else but health a toke
 
 TEST_CASE("one port speaks TLS with browsers, and HTTP with machines") {
   const ConsoleServed served(console_echoes(), "0.0.0.0", test_context());
-  httplib::SSLClient secure("127.0.0.1", served.server.port());
-  secure.enable_server_certificate_verification(false);
-  CHECK(secure.Get("/health/live")->status == 200);
-  CHECK(secure.Get("/metrics")->status == 403);
-  CHECK(secure.Get("/", kBrowser)->body == find_console_file("/")->bytes);
+  const tests::BlockingHttp secure{served.server.port(), true};
+  CHECK(secure.ask("GET", "/health/live").status == 200);
+  CHECK(secure.ask("GET", "/metrics").status == 403);
+  CHECK(secure.ask("GET", "/", kBrowser).body == find_console_file("/")->bytes);
   const std::string large(300'000, 'x');  // More than a record of TLS.
-  const auto echo = secure.Post("/v1/publish", kOperator,
-                                R"({"topic":"t","payload":")" + large + "\"}", kJsonBody);
-  REQUIRE(echo);
-  CHECK(echo->body.size() > large.size());
+  const auto echo =
+      secure.ask("POST", "/v1/publish", kOperator, R"({"topic":"t","payload":")" + large + "\"}");
+  REQUIRE(echo.is_complete);
+  CHECK(echo.body.size() > large.size());
   CHECK(served.get("/health/live", {}).status == 200);
   const auto moved = served.get("/", kBrowser);
   CHECK(moved.status == 308);
-  CHECK(moved.get_header_value("Location").starts_with("https://127.0.0.1:"));
+  CHECK(moved.header("Location").starts_with("https://127.0.0.1:"));
 }
 
 TEST_CASE("a stream lasts until its reader goes, and then its source is destroyed") {
@@ -339,21 +333,9 @@ TEST_CASE("a stream lasts until its reader goes, and then its source is destroye
     });
   };
   const ConsoleServed served(std::move(handlers), "127.0.0.1", test_context());
-  httplib::SSLClient reader("127.0.0.1", served.server.port());
-  reader.enable_server_certificate_verification(false);
-  httplib::Request request;
-  request.method = "POST";
-  request.path = "/v1/subscribe";
-  request.headers = kOperator;
-  request.body = R"({"filter":["#"]})";
-  std::size_t bytes = 0;
-  request.content_receiver = [&](const char*, std::size_t size, std::uint64_t, std::uint64_t) {
-    bytes += size;
-    return bytes < 1'000;
-  };
-  reader.send(request);
-  CHECK(bytes >= 1'000);
-  reader.stop();
+  const tests::BlockingHttp reader{served.server.port(), true, 4'000};
+  const auto begun = reader.ask("POST", "/v1/subscribe", kOperator, R"({"filter":["#"]})");
+  CHECK(begun.body.size() >= 1'000);
   CHECK(destroyed.get_future().wait_for(30s) == std::future_status::ready);
 }
 
@@ -425,17 +407,13 @@ TEST_CASE("machines do not wait while all workers of the console check logins") 
                        enter};
   callbacks.commands = console_echoes();
   server.start(std::move(callbacks));
-  const auto client = [&] {
-    httplib::Client one("127.0.0.1", server.port());
-    one.set_read_timeout(60s);
-    return one;
-  };
+  const tests::BlockingHttp client{server.port()};
   std::vector<std::thread> browsers;
   for (std::size_t i = 0; i < HttpLoop::kWorkersPerQueue; ++i)
     browsers.emplace_back(
-        [&] { CHECK(client().Post("/v1/login", R"({"code":"viewer"})", kJsonBody)); });
+        [&] { CHECK(client.ask("POST", "/v1/login", {}, R"({"code":"viewer"})").is_complete); });
   waiting.wait();
-  CHECK(client().Get("/metrics"));
+  CHECK(client.ask("GET", "/metrics").is_complete);
   released.count_down();
   for (std::thread& one : browsers) one.join();
 }
@@ -446,7 +424,7 @@ TEST_CASE("a list that outlasts its sign-on ends with an error") {
     return RowSource([](std::vector<Json>&) { return true; });  // The list never ends.
   };
   const ConsoleServed served(std::move(handlers));
-  const httplib::Headers proxy = {{"X-Forwarded-User", "viewer"}, {"X-Tandemq", "1"}};
+  const tests::HttpHeaders proxy = {{"X-Forwarded-User", "viewer"}, {"X-Tandemq", "1"}};
   const std::string body = served.post("/v1/clients/list", proxy, "{}").body;
   CHECK(body.ends_with("{\"error\":\"The list is incomplete, because the session has ended.\"}\n"));
 }

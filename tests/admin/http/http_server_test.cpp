@@ -1,6 +1,8 @@
-// The server and clients of it over loopback, on any free port: well-behaved ones, for which the
-// library speaks, and others that hold the bytes back or send too many.
+// The server and clients of it over loopback, on any free port: well-behaved ones, and others
+// that hold the bytes back or send too many.
 #include "admin/http/http_server.hpp"
+
+#include "tests/outbound/blocking_http.hpp"
 
 #include <atomic>
 #include <future>
@@ -13,11 +15,11 @@
 #include <arpa/inet.h>
 #include <doctest/doctest.h>
 #include <fcntl.h>
-#include <httplib.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <zlib.h>
 
 using namespace tandemq;
 
@@ -42,15 +44,11 @@ class Served {
     REQUIRE(server.open().has_value());
     server.start(std::move(callbacks));
   }
-  [[nodiscard]] httplib::Client client() const {
-    httplib::Client one("127.0.0.1", server.port());
-    one.set_read_timeout(30s);
-    return one;
-  }
-  [[nodiscard]] httplib::Response get(const char* path) const {
-    auto answer = client().Get(path);
-    REQUIRE(answer);
-    return *answer;
+  [[nodiscard]] tests::BlockingHttp client() const { return {server.port()}; }
+  [[nodiscard]] tests::HttpAnswer get(const char* path) const {
+    auto answer = client().ask("GET", path);
+    REQUIRE(answer.is_complete);
+    return answer;
   }
 
   HttpServer server;
@@ -114,13 +112,13 @@ TEST_CASE("every route answers with what its port says, and its type") {
   }
   CHECK(index.body.find('\n') == index.body.size() - 1);
   CHECK(served.get("/metrics").body == "tandemq_term 7\n");
-  CHECK(served.get("/metrics").get_header_value("Content-Type") ==
+  CHECK(served.get("/metrics").header("Content-Type") ==
         "text/plain; version=0.0.4; charset=utf-8");
   CHECK(served.get("/status?pretty=1").body == "{\"role\":\"primary\",\"term\":7}\n");
   CHECK(served.get("/health/live").body ==
         "{\"role\":\"primary\",\"live\":true,\"ready\":true,\"primary\":true,\"reason\":\"It "
         "is.\"}\n");
-  CHECK(served.get("/status").get_header_value("Connection") == "close");
+  CHECK(served.get("/status").header("Connection") == "close");
 }
 
 TEST_CASE("a node is alive, ready and primary each on its own, but not without being alive") {
@@ -167,43 +165,55 @@ TEST_CASE("everything else is not found, and nothing can be written") {
   for (const char* path : {"/metric", "/metrics/", "/health", "/health/live/x", "/..", "//"})
     CHECK(served.get(path).status == 404);
   auto client = served.client();
-  CHECK(client.Post("/metrics", "a=b", "text/plain")->status == 405);
-  CHECK(client.Put("/status", "{}", "application/json")->status == 405);
-  CHECK(client.Delete("/metrics")->status == 405);
-  CHECK(client.Options("/health/live")->status == 405);
-  CHECK(client.Options("/health/live")->get_header_value("Allow") == "GET, HEAD");
-  CHECK(client.Post("/nothing", "a=b", "text/plain")->status == 404);
+  CHECK(client.ask("POST", "/metrics", {}, "a=b").status == 405);
+  CHECK(client.ask("PUT", "/status", {}, "{}").status == 405);
+  CHECK(client.ask("DELETE", "/metrics").status == 405);
+  CHECK(client.ask("OPTIONS", "/health/live").status == 405);
+  CHECK(client.ask("OPTIONS", "/health/live").header("Allow") == "GET, HEAD");
+  CHECK(client.ask("POST", "/nothing", {}, "a=b").status == 404);
 }
 
 TEST_CASE("HEAD says what GET would say, without its body") {
   const Served served;
-  const auto head = served.client().Head("/health/primary", {{"Accept-Encoding", "identity"}});
-  REQUIRE(head);
-  CHECK(head->status == 200);
-  CHECK(head->body.empty());
-  CHECK(head->get_header_value("Content-Length") ==
-        std::to_string(served.get("/health/primary").body.size()));
+  const auto head =
+      served.client().ask("HEAD", "/health/primary", {{"Accept-Encoding", "identity"}});
+  CHECK(head.status == 200);
+  CHECK(head.body.empty());
+  CHECK(head.header("Content-Length") == std::to_string(served.get("/health/primary").body.size()));
 }
 
-TEST_CASE("an answer is compressed with gzip, and never with the much slower Brotli") {
+TEST_CASE("an answer is compressed with gzip, and in no other way") {
   const Served served;
   const auto encoding = [&](const char* accepted) {
-    const auto answer = served.client().Get("/health/primary", {{"Accept-Encoding", accepted}});
-    REQUIRE(answer);
-    return answer->get_header_value("Content-Encoding");
+    const auto answer =
+        served.client().ask("GET", "/health/primary", {{"Accept-Encoding", accepted}});
+    REQUIRE(answer.is_complete);
+    return answer.header("Content-Encoding");
   };
   CHECK(encoding("gzip, deflate, br") == "gzip");
   CHECK(encoding("br").empty());
+
+  std::string packed = served.client().ask("GET", "/metrics", {{"Accept-Encoding", "gzip"}}).body;
+  std::string text(100, ' ');
+  z_stream zlib{};
+  REQUIRE(inflateInit2(&zlib, MAX_WBITS + 16) == Z_OK);
+  zlib.next_in = reinterpret_cast<Bytef*>(packed.data());
+  zlib.avail_in = static_cast<uInt>(packed.size());
+  zlib.next_out = reinterpret_cast<Bytef*>(text.data());
+  zlib.avail_out = static_cast<uInt>(text.size());
+  CHECK(inflate(&zlib, Z_FINISH) == Z_STREAM_END);
+  CHECK(text.substr(0, zlib.total_out) == "tandemq_term 7\n");
+  inflateEnd(&zlib);
 }
 
 TEST_CASE("a range of an answer is not given, however many are asked for") {
   const Served served;
   std::string ranges = "bytes=0-";
   while (ranges.size() < 4'000) ranges += ",0-";
-  const auto answer = served.client().Get("/metrics", {{"Range", ranges}});
-  REQUIRE(answer);
-  CHECK(answer->status == 200);
-  CHECK(answer->body == "tandemq_term 7\n");
+  const auto answer = served.client().ask("GET", "/metrics", {{"Range", ranges}});
+  REQUIRE(answer.is_complete);
+  CHECK(answer.status == 200);
+  CHECK(answer.body == "tandemq_term 7\n");
 }
 
 TEST_CASE("bytes that are no request get 400 and a sentence") {
@@ -399,23 +409,22 @@ TEST_CASE("with a token only health is told to those who do not have it") {
   HttpServer server({kAnyPort, kLong, "0123456789abcdef"});
   REQUIRE(server.open().has_value());
   server.start(callbacks_saying({true, true, true, "primary", "It is."}));
-  httplib::Client client("127.0.0.1", server.port());
-  // A raw client sends each value unchanged, whatever the version of cpp-httplib.
+  const tests::BlockingHttp client{server.port()};
   const auto status = [&server](const std::string& path, const char* authorization) {
     const RawClient raw(server);
     REQUIRE(raw.say("GET " + path + " HTTP/1.0\r\nAuthorization: " + authorization + "\r\n\r\n"));
     return status_of(raw.answer());
   };
   for (const char* path : {"/", "/metrics", "/status", "/nothing"}) {
-    const auto answer = client.Get(path);
-    REQUIRE(answer);
-    CHECK(answer->status == 401);
-    CHECK(answer->get_header_value("WWW-Authenticate") == "Bearer");
+    const auto answer = client.ask("GET", path);
+    REQUIRE(answer.is_complete);
+    CHECK(answer.status == 401);
+    CHECK(answer.header("WWW-Authenticate") == "Bearer");
   }
   for (const char* path : {"/health/live", "/health/ready", "/health/primary"}) {
-    const auto answer = client.Get(path);
-    REQUIRE(answer);
-    CHECK(answer->status == 200);
+    const auto answer = client.ask("GET", path);
+    REQUIRE(answer.is_complete);
+    CHECK(answer.status == 200);
   }
   CHECK(status("/metrics", "Bearer 0123456789abcdef") == 200);
   CHECK(status("/status", "bearer 0123456789abcdef") == 200);
@@ -429,9 +438,9 @@ TEST_CASE("with a token only health is told to those who do not have it") {
 TEST_CASE("on loopback a web page gets nothing by having its own name point there") {
   const Served served;
   const auto status = [&](const char* host) {
-    auto answer = served.client().Get("/status", {{"Host", host}});
-    REQUIRE(answer);
-    return answer->status;
+    auto answer = served.client().ask("GET", "/status", {{"Host", host}});
+    REQUIRE(answer.is_complete);
+    return answer.status;
   };
   for (const char* ours : {"127.0.0.1", "127.0.0.1:8080", "localhost", "localhost:80", "[::1]:80"})
     CHECK(status(ours) == 200);

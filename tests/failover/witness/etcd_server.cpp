@@ -1,6 +1,7 @@
 #include "tests/failover/witness/etcd_server.hpp"
 
 #include "tests/free_port.hpp"
+#include "tests/outbound/blocking_http.hpp"
 
 #include <cerrno>
 #include <chrono>
@@ -11,7 +12,6 @@
 
 #include <doctest/doctest.h>
 #include <fcntl.h>
-#include <httplib.h>
 #include <poll.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -118,16 +118,14 @@ void EtcdServer::check_alive() {
 }
 
 bool EtcdServer::is_healthy() const {
-  httplib::Client client(kHost, health_port_);
-  const auto answer = client.Get("/health");
-  return answer && answer->body.find("\"true\"") != std::string::npos;
+  const HttpAnswer answer = BlockingHttp{health_port_}.ask("GET", "/health");
+  return answer.body.find("\"true\"") != std::string::npos;
 }
 
 void EtcdServer::post(const std::string& path, const std::string& body) const {
-  httplib::Client client(kHost, port_);
-  const auto answer = client.Post(path, body, "application/json");
-  REQUIRE(answer);
-  REQUIRE_MESSAGE(answer->status == 200, answer->body);
+  const HttpAnswer answer =
+      BlockingHttp{port_}.ask("POST", path, {{"Content-Type", "application/json"}}, body);
+  REQUIRE_MESSAGE(answer.status == 200, answer.body);
 }
 
 void EtcdServer::kill() {
