@@ -6,7 +6,10 @@
 #include <algorithm>
 #include <utility>
 
+#include <boost/beast/core/buffers_to_string.hpp>
 #include <boost/beast/http/basic_parser.hpp>
+#include <boost/beast/http/chunk_encode.hpp>
+#include <boost/beast/http/fields.hpp>
 #include <boost/version.hpp>
 
 namespace tandemq {
@@ -16,6 +19,7 @@ constexpr std::string_view kLineEnd = "\r\n";
 constexpr std::string_view kHeadEnd = "\r\n\r\n";
 // The most bytes of a head, of the line before a chunk, or of a trailer.
 constexpr std::uint32_t kUnparsedMax = 128U << 10U;
+constexpr int kHttp11 = 11;  // Beast's number for HTTP/1.1.
 
 namespace http = boost::beast::http;
 using BeastError = boost::beast::error_code;
@@ -25,33 +29,8 @@ std::string_view from_beast(BeastText text) {
   return {text.data(), text.size()};
 }
 
-bool is_http_token(std::string_view text) {
-  return !text.empty() && is_alphanumeric_or("!#$%&'*+-.^_`|~", text);
-}
-
-// Returns the first line of a head and adds its fields, or returns "" if the head is malformed.
-std::string_view split_head(std::string_view text, HttpFields& fields) {
-  constexpr std::size_t kNone = std::string_view::npos;
-  const std::size_t head_end = text.find(kHeadEnd);
-  if (head_end == kNone || !is_http_text(text)) return {};
-  text = text.substr(0, head_end + kLineEnd.size());
-  const auto take_line = [&text] {
-    const std::string_view line = text.substr(0, text.find(kLineEnd));
-    text.remove_prefix(line.size() + kLineEnd.size());
-    return line;
-  };
-  const std::string_view first = take_line();
-  if (first.find_first_of(kLineEnd) != kNone) return {};
-  while (!text.empty()) {
-    const std::string_view line = take_line();
-    const std::size_t colon = line.find(':');
-    // This also refuses the obsolete folding of a field over several lines.
-    if (colon == kNone || !is_http_token(line.substr(0, colon)) ||
-        line.find_first_of(kLineEnd) != kNone)
-      return {};
-    fields.emplace_back(line.substr(0, colon), trim(line.substr(colon + 1), kBlanks));
-  }
-  return first;
+BeastText to_beast(std::string_view text) {
+  return {text.data(), text.size()};
 }
 
 }  // namespace
@@ -73,6 +52,22 @@ class BeastParser : public http::basic_parser<kIsRequest> {
   void on_trailer_field_impl(http::field, BeastText, BeastText, BeastError&) override {}
 #endif
   void on_finish_impl(BeastError&) override {}
+};
+
+struct RequestHeadParser : BeastParser<true> {
+  void on_request_impl(http::verb, BeastText method, BeastText target, int version,
+                       BeastError&) override {
+    head.method = from_beast(method);
+    head.target = from_beast(target);
+    head.version = version == kHttp11 ? "HTTP/1.1" : "HTTP/1.0";
+  }
+  void on_field_impl(http::field known, BeastText name, BeastText value, BeastError&) override {
+    if (known == http::field::transfer_encoding) has_encoding = true;
+    head.fields.emplace_back(from_beast(name), from_beast(value));
+  }
+
+  HttpRequestHead head;
+  bool has_encoding = false;
 };
 
 struct HttpResponseParser::Impl : BeastParser<false> {
@@ -181,18 +176,38 @@ Result<std::optional<HttpResponse>> parse_http_response(std::string_view bytes, 
   return HttpResponse{parser.head()->status, std::move(body), parser.stays_open()};
 }
 
-std::optional<HttpRequestHead> split_request_head(std::string_view text) {
-  HttpRequestHead head;
-  const std::string_view first = split_head(text, head.fields);
-  const std::size_t target = first.find(' ');
-  const std::size_t version = first.rfind(' ');
-  if (version == target) return std::nullopt;
-  head.method = first.substr(0, target);
-  head.target = first.substr(target + 1, version - target - 1);
-  head.version = first.substr(version + 1);
-  if (!is_http_token(head.method) || head.target.find(' ') != std::string_view::npos)
-    return std::nullopt;
-  return head;
+tl::expected<HttpRequestHead, BadRequestHead> split_request_head(std::string_view text) {
+  using Cause = BadRequestHead::Cause;
+  // Beast would join a field that is folded over several lines, in a buffer that the views outlive.
+  // RFC 9112, section 5.2, allows us to refuse such a field.
+  const auto has = [text](std::string_view part) { return text.find(part) != text.npos; };
+  if (!has(kHeadEnd) || has("\r\n ") || has("\r\n\t") || !is_http_text(text))
+    return tl::unexpected(BadRequestHead());
+  RequestHeadParser parser;
+  parser.header_limit(kUnparsedMax);
+  parser.skip(true);  // The caller reads the body.
+  BeastError error;
+  parser.put(boost::asio::const_buffer(text.data(), text.size()), error);
+  if (!error) return parser.head;
+  if (error != http::error::bad_content_length && error != http::error::bad_transfer_encoding)
+    return tl::unexpected(BadRequestHead());
+  const bool is_encoded = parser.has_encoding || error == http::error::bad_transfer_encoding;
+  return tl::unexpected(
+      BadRequestHead{is_encoded ? Cause::encoding : Cause::length, parser.head.target});
+}
+
+std::string http_response_head(int status, const HttpFields& fields) {
+  http::fields all;
+  for (const auto& [name, value] : fields)
+    all.insert(to_beast(name), to_beast(value.substr(0, value.find_first_of(kLineEnd))));
+  const http::fields::writer writer(all, kHttp11, static_cast<unsigned>(status));
+  return boost::beast::buffers_to_string(writer.get());
+}
+
+std::string http_chunk(std::string_view bytes) {
+  if (bytes.empty()) return boost::beast::buffers_to_string(http::make_chunk_last());
+  return boost::beast::buffers_to_string(
+      http::make_chunk(boost::asio::const_buffer(bytes.data(), bytes.size())));
 }
 
 std::optional<HttpResponseHead> split_response_head(std::string_view text) {

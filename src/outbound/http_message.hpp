@@ -1,7 +1,7 @@
 // http_message: formats an HTTP/1.1 request and parses its response (RFC 9112), for all our
-// clients. It also splits the heads of requests. The input is untrusted. Boost.Beast does the
-// parsing, and is kept out of this header because it compiles slowly. Nothing here does I/O; any
-// thread.
+// clients. For our servers, it splits the heads of requests and formats responses. The input is
+// untrusted. Boost.Beast does the work, and is kept out of this header because it compiles slowly.
+// Nothing here does I/O; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -83,9 +83,22 @@ struct HttpRequestHead {
   HttpFields fields;  // Names and trimmed values.
 };
 
-// Splits a request line and its header fields. Returns nothing if they are malformed, or if the
-// empty line is missing. The caller bounds the size of `text`.
-std::optional<HttpRequestHead> split_request_head(std::string_view text);
+struct BadRequestHead {
+  // `length` and `encoding` mean that a Content-Length or a Transfer-Encoding leaves the end of the
+  // body in doubt.
+  enum class Cause : std::uint8_t { syntax, length, encoding };
+  Cause cause = Cause::syntax;
+  std::string_view target{};  // Empty for Cause::syntax.
+};
+
+// Splits a request line of HTTP/1.0 or 1.1 and its header fields. `text` must end with the empty
+// line, and the caller bounds its size.
+tl::expected<HttpRequestHead, BadRequestHead> split_request_head(std::string_view text);
+// Returns a status line, the fields and the empty line. A value must have less than 64 KB, and is
+// cut at a line break, so that it cannot add a field.
+std::string http_response_head(int status, const HttpFields& fields);
+// Returns the bytes as one chunk of a body. Without bytes, this is the chunk that ends the body.
+std::string http_chunk(std::string_view bytes);
 // Splits a status line and its header fields. Returns nothing if they are malformed, or if the
 // empty line is missing.
 std::optional<HttpResponseHead> split_response_head(std::string_view text);

@@ -16,6 +16,7 @@ struct Library {
 constexpr std::array kLibraries = {
     Library{"boost/program_options", "src/config/"},
     Library{"boost/intrusive", "src/"},
+    Library{"boost/beast", "src/outbound/http_message"},
     Library{"rocksdb/", "src/store/rocks_store"},
     Library{"sqlite3", "src/os/sqlite"},
     Library{"librdkafka/", "src/sink/kafka/rdkafka_"},

@@ -5,12 +5,8 @@
 #include "base/ensure.hpp"
 #include "base/excerpt.hpp"
 
-#include <cerrno>
-#include <cstring>
 #include <utility>
 
-#include <httplib.h>
-#include <poll.h>
 #include <sys/socket.h>
 
 namespace tandemq {
@@ -22,16 +18,15 @@ constexpr std::size_t kRequestMax = 64U << 20U;  // Bytes; a payload in base64 i
 constexpr Seconds kRequestTimeout = 10s;
 constexpr Seconds kReaderTimeout = Days(365);  // The output may go to a pager.
 
-void fail(httplib::Response& response, int status, const std::string& message) {
+void fail(OutgoingResponse& response, int status, const std::string& message) {
   respond_json(response, status, Json{{"error", message}});
 }
 
 void serve_command(HttpConnection& connection, CommandDispatcher& calls) {
   // A command whose sender has given up waiting for this server must not take effect late.
-  pollfd closed{connection.socket(), 0, 0};
-  if (poll(&closed, 1, 0) == 1) return;
+  if (connection.has_left()) return;
   connection.trust(kReaderTimeout);  // The mode of the socket file is the authentication.
-  const auto handler = [&](httplib::Response& response) {
+  const auto handler = [&](OutgoingResponse& response) {
     if (connection.request().method != "POST" || !connection.request().path.starts_with("/v1/"))
       return fail(response, 404, "Commands are sent as POST /v1/COMMAND.");
     AdminCall call;
@@ -62,7 +57,6 @@ Result<void> AdminServer::start() {
   if (!listening) return tl::unexpected(listening.error());
   loop_ = std::make_unique<HttpLoop>(
       HttpLoop::Settings{"admin", *listening, kRequestTimeout, kThreads});
-  if (!loop_->is_open()) return failure(std::string("admin.socket: ") + std::strerror(errno));
   calls_ = std::make_unique<CommandDispatcher>(
       std::move(handlers_), std::move(report_),
       CommandDispatcher::Settings{kStreamsMax, loop_->stopping(), fail});

@@ -15,6 +15,8 @@
 namespace tandemq {
 namespace {
 
+using StreamProgress = OutgoingResponse::Progress;
+
 constexpr std::string_view kCommandPath = "/v1/";
 constexpr const char* kJsonType = "application/json";
 constexpr const char* kLinesType = "application/x-ndjson";
@@ -95,7 +97,7 @@ const Command* command_at(const std::string& path) {
   return find_command(name);
 }
 
-void respond_json(httplib::Response& response, int status, const Json& body) {
+void respond_json(OutgoingResponse& response, int status, const Json& body) {
   response.status = status;
   response.set_content(json_text(body) + "\n", kJsonType);
 }
@@ -111,13 +113,13 @@ CommandDispatcher::CommandDispatcher(CommandHandlers handlers, CallReport report
   }
 }
 
-void CommandDispatcher::respond(HttpConnection& connection, httplib::Response& response,
+void CommandDispatcher::respond(HttpConnection& connection, OutgoingResponse& response,
                                 AdminCall call, const CallerRights& rights) {
   call.error = execute(connection, call, response, rights);
   report(std::move(call));
 }
 
-void CommandDispatcher::respond_merged(HttpConnection& connection, httplib::Response& response,
+void CommandDispatcher::respond_merged(HttpConnection& connection, OutgoingResponse& response,
                                        const AdminCall& caller, const CallerRights& rights) {
   const auto body = read_json_body(connection, rights);
   if (!body) return settings_.refuse(response, body.error().status, body.error().message);
@@ -174,7 +176,7 @@ Result<RowSource> CommandDispatcher::open_live(const Command& command, Json argu
 
 // With the Content-Length, a client can tell that a download has broken off.
 bool CommandDispatcher::start_download(std::string_view ticket, const std::string& address,
-                                       httplib::Response& response) const {
+                                       OutgoingResponse& response) const {
   const auto file = handlers_.download ? handlers_.download(ticket) : std::nullopt;
   if (!file) return false;
   AdminCall call;
@@ -185,13 +187,14 @@ bool CommandDispatcher::start_download(std::string_view ticket, const std::strin
   response.status = 200;
   response.set_header("Content-Disposition",
                       fmt::format("attachment; filename=\"{}\"", file->name));
-  response.set_content_provider(
-      file->bytes, "application/x-tar",
-      [this, send = file->send](std::size_t offset, std::size_t, httplib::DataSink& sink) {
-        return offset == 0 && send([&](std::string_view bytes) {
-                 return !settings_.stopping && sink.write(bytes.data(), bytes.size());
-               });
-      });
+  response.type = "application/x-tar";
+  response.stream_size = file->bytes;
+  response.stream = [this, send_file = file->send](const OutgoingResponse::Send& send) {
+    const auto send_part = [&](std::string_view bytes) {
+      return !settings_.stopping && send(bytes);
+    };
+    return send_file(send_part) ? StreamProgress::done : StreamProgress::failed;
+  };
   return true;
 }
 
@@ -199,19 +202,19 @@ void CommandDispatcher::report(AdminCall call) const {
   if (report_call_) report_call_(std::move(call));
 }
 
-std::string CommandDispatcher::refuse(httplib::Response& response, int status,
+std::string CommandDispatcher::refuse(OutgoingResponse& response, int status,
                                       const std::string& message) const {
   settings_.refuse(response, status, message);
   return message;
 }
 
-std::string CommandDispatcher::fail_command(httplib::Response& response, const Error& error) const {
+std::string CommandDispatcher::fail_command(OutgoingResponse& response, const Error& error) const {
   if (error.cause == Error::Cause::needs_force) response.set_header(kNeedsForceHeader, "true");
   return refuse(response, 409, error.text);
 }
 
 std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& call,
-                                       httplib::Response& response, const CallerRights& rights) {
+                                       OutgoingResponse& response, const CallerRights& rights) {
   const IncomingRequest& request = connection.request();
   const Command* command = command_at(request.path);
   if (command == nullptr || !is_for_broker(*command)) {
@@ -265,36 +268,32 @@ Result<RowSource> CommandDispatcher::open_rows(const Command& command, const Jso
 std::string CommandDispatcher::start_rows(const RowsHandler& handler, const Json& arguments,
                                           Command::Response kind,
                                           std::function<bool()> is_still_valid,
-                                          httplib::Response& response) {
+                                          OutgoingResponse& response) {
   const std::shared_ptr<StreamSlot> place = StreamSlot::take(streams_, settings_.streams_max);
   if (!place)
     return refuse(response, 503,
                   fmt::format("{} lists and streams are open already.", settings_.streams_max));
   Result<RowSource> source = handler(arguments);
   if (!source) return fail_command(response, source.error());
-  response.set_chunked_content_provider(kLinesType, [this, place, kind, next = std::move(*source),
-                                                     is_still_valid = std::move(is_still_valid),
-                                                     checked_at = std::chrono::steady_clock::now()](
-                                                        std::size_t,
-                                                        httplib::DataSink& sink) mutable {
-    if (settings_.stopping || !sink.is_writable()) return false;
-    if (const auto now = std::chrono::steady_clock::now();
-        is_still_valid && now - checked_at >= kSessionCheckInterval) {
-      if (!is_still_valid()) {
-        if (kind == Command::Response::rows && !sink.write(kCutOffRow.data(), kCutOffRow.size()))
-          return false;
-        return sink.done(), true;
-      }
-      checked_at = now;
-    }
-    std::vector<Json> rows;
-    const bool more = next(rows);
-    std::string lines;
-    for (const Json& row : rows) lines += encode_response_row(row);
-    if (!lines.empty() && !sink.write(lines.data(), lines.size())) return false;
-    if (!more) sink.done();
-    return true;
-  });
+  response.type = kLinesType;
+  response.stream =
+      [place, kind, next = std::move(*source), is_still_valid = std::move(is_still_valid),
+       checked_at = std::chrono::steady_clock::now()](const OutgoingResponse::Send& send) mutable {
+        if (const auto now = std::chrono::steady_clock::now();
+            is_still_valid && now - checked_at >= kSessionCheckInterval) {
+          if (!is_still_valid()) {
+            if (kind == Command::Response::rows) send(kCutOffRow);
+            return StreamProgress::done;
+          }
+          checked_at = now;
+        }
+        std::vector<Json> rows;
+        const bool more = next(rows);
+        std::string lines;
+        for (const Json& row : rows) lines += encode_response_row(row);
+        send(lines);
+        return more ? StreamProgress::more : StreamProgress::done;
+      };
   return {};
 }
 

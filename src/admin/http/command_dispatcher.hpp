@@ -18,13 +18,11 @@
 #include <string>
 #include <string_view>
 
-#include <httplib.h>
-
 namespace tandemq {
 
 // Returns the command of a path, such as "clients list" for "/v1/clients/list", or null.
 const Command* command_at(const std::string& path);
-void respond_json(httplib::Response& response, int status, const Json& body);
+void respond_json(OutgoingResponse& response, int status, const Json& body);
 
 // The permissions of a caller, apart from the role in its AdminCall. A null function allows all.
 struct CallerRights {
@@ -47,24 +45,24 @@ class CommandDispatcher {
 
   // Reads the body, executes the command, and fills in `response`. The connection must be trusted.
   // `call` identifies the caller.
-  void respond(HttpConnection& connection, httplib::Response& response, AdminCall call,
+  void respond(HttpConnection& connection, OutgoingResponse& response, AdminCall call,
                const CallerRights& rights);
   // Serves POST /v1/streams, which runs several live commands in one response (merged_rows.hpp).
   // Each command is checked and reported as if it had a request of its own.
-  void respond_merged(HttpConnection& connection, httplib::Response& response,
+  void respond_merged(HttpConnection& connection, OutgoingResponse& response,
                       const AdminCall& caller, const CallerRights& rights);
   // Makes `response` stream the file of this ticket to the caller at `address`, reports that, and
   // returns true. Returns false if there is no such file. The connection must be trusted before the
   // response is written.
   bool start_download(std::string_view ticket, const std::string& address,
-                      httplib::Response& response) const;
+                      OutgoingResponse& response) const;
   // Passes the call to the audit trail, if there is one.
   void report(AdminCall call) const;
 
  private:
   // Checks the request's command, rights and arguments, runs or forwards it, and fills in `call`
   // and `response`. Returns the reason for the audit trail, or "" on success.
-  std::string execute(HttpConnection& connection, AdminCall& call, httplib::Response& response,
+  std::string execute(HttpConnection& connection, AdminCall& call, OutgoingResponse& response,
                       const CallerRights& rights);
   // Checks and starts one command of respond_merged(), and fills in `call`.
   Result<RowSource> open_live(const Command& command, Json arguments, AdminCall& call) const;
@@ -76,11 +74,11 @@ class CommandDispatcher {
   // message if the handler fails or too many streams are open. If the session ends first, a list
   // ends with an error row, so that it cannot be taken for complete.
   std::string start_rows(const RowsHandler& handler, const Json& arguments, Command::Response kind,
-                         std::function<bool()> is_still_valid, httplib::Response& response);
+                         std::function<bool()> is_still_valid, OutgoingResponse& response);
   // Makes `response` an error with this HTTP status, and returns `message`.
-  std::string refuse(httplib::Response& response, int status, const std::string& message) const;
+  std::string refuse(OutgoingResponse& response, int status, const std::string& message) const;
   // Makes `response` the error of a command that has failed, and returns the error's text.
-  std::string fail_command(httplib::Response& response, const Error& error) const;
+  std::string fail_command(OutgoingResponse& response, const Error& error) const;
 
   const CommandHandlers handlers_;
   const CallReport report_call_;

@@ -85,7 +85,7 @@ bool is_for_console(const IncomingRequest& request) {
          (request.path == "/" && request.accepts_html);
 }
 
-void refuse_console(httplib::Response& response, int status, const std::string& message) {
+void refuse_console(OutgoingResponse& response, int status, const std::string& message) {
   const auto* const found =
       std::find_if(kConsoleErrors.begin(), kConsoleErrors.end(),
                    [status](const ConsoleError& one) { return one.status == status; });
@@ -101,10 +101,10 @@ Json commands_json() {
 }
 
 void ConsoleRequest::serve() {
-  connection_.respond([this](httplib::Response& response) { route(response); }, refuse_console);
+  connection_.respond([this](OutgoingResponse& response) { route(response); }, refuse_console);
 }
 
-void ConsoleRequest::route(httplib::Response& response) {
+void ConsoleRequest::route(OutgoingResponse& response) {
   response.set_header("X-Content-Type-Options", "nosniff");
   response.set_header("Referrer-Policy", "no-referrer");
   response.set_header("X-Accel-Buffering",
@@ -148,7 +148,7 @@ void ConsoleRequest::route(httplib::Response& response) {
   if (authenticate(response)) serve_session(response);
 }
 
-void ConsoleRequest::serve_session(httplib::Response& response) {
+void ConsoleRequest::serve_session(OutgoingResponse& response) {
   if (request_.path == "/v1/session") return show_session(response);
   if (request_.path == "/v1/renew") return renew(response);
   if (request_.path == "/v1/logout") return log_out(response);
@@ -161,7 +161,7 @@ void ConsoleRequest::serve_session(httplib::Response& response) {
 }
 
 // The ticket is the only credential, because a link cannot carry the header that a cookie needs.
-void ConsoleRequest::serve_download(httplib::Response& response) {
+void ConsoleRequest::serve_download(OutgoingResponse& response) {
   response.set_header("Cache-Control", "no-store");
   auto admitted = parts_.limits.admit(ConsoleSession());
   if (!admitted) return refuse_console(response, 503, admitted.error().text);
@@ -172,7 +172,7 @@ void ConsoleRequest::serve_download(httplib::Response& response) {
   connection_.trust(kStalledSessionTimeout);
 }
 
-void ConsoleRequest::serve_file(httplib::Response& response) {
+void ConsoleRequest::serve_file(OutgoingResponse& response) {
   const ConsoleFile* const file = find_console_file(request_.path);
   if (file == nullptr) return refuse_console(response, 404, "There is no such file.");
   const std::string tag = etag_of(*file);
@@ -184,10 +184,10 @@ void ConsoleRequest::serve_file(httplib::Response& response) {
     return;
   }
   response.status = 200;
-  response.set_content(file->bytes.data(), file->bytes.size(), file->type);
+  response.set_content(std::string(file->bytes), file->type);
 }
 
-void ConsoleRequest::run_command(httplib::Response& response) {
+void ConsoleRequest::run_command(OutgoingResponse& response) {
   CallerRights rights;
   rights.body_max = session_.role == ConsoleRole::viewer ? kViewerBodyMax : kOperatorBodyMax;
   if (session_.has_account)

@@ -12,13 +12,11 @@
 #include <memory>
 #include <string>
 
-#include <httplib.h>
-
 namespace tandemq {
 
 bool is_for_console(const IncomingRequest& request);
 // Fills in an error response in the console's format.
-void refuse_console(httplib::Response& response, int status, const std::string& message);
+void refuse_console(OutgoingResponse& response, int status, const std::string& message);
 // Returns the body of GET /v1/commands, which omits internal commands.
 Json commands_json();
 
@@ -37,29 +35,29 @@ class ConsoleRequest {
   void serve();
 
  private:
-  void route(httplib::Response& response);
-  void serve_download(httplib::Response& response);
-  void serve_file(httplib::Response& response);
+  void route(OutgoingResponse& response);
+  void serve_download(OutgoingResponse& response);
+  void serve_file(OutgoingResponse& response);
   // Serves a request that needs a session or an API token.
-  void serve_session(httplib::Response& response);
-  void run_command(httplib::Response& response);
+  void serve_session(OutgoingResponse& response);
+  void run_command(OutgoingResponse& response);
 
   // ---- console_session.cpp.
   // Sets `session_` from the Bearer token, the cookie or the proxy, or refuses and returns false.
-  [[nodiscard]] bool authenticate(httplib::Response& response);
-  [[nodiscard]] bool sign_on(httplib::Response& response);
+  [[nodiscard]] bool authenticate(OutgoingResponse& response);
+  [[nodiscard]] bool sign_on(OutgoingResponse& response);
   void audit_refusal(const ConsoleRefusal& refusal) const;
-  void log_in(httplib::Response& response);
-  void renew(httplib::Response& response);
-  void log_out(httplib::Response& response);
-  void change_password(httplib::Response& response);
-  void show_session(httplib::Response& response) const;
+  void log_in(OutgoingResponse& response);
+  void renew(OutgoingResponse& response);
+  void log_out(OutgoingResponse& response);
+  void change_password(OutgoingResponse& response);
+  void show_session(OutgoingResponse& response) const;
   // Checks the password of the session's account, and returns a new session for it.
   [[nodiscard]] Result<ConsoleSession> confirm(const std::string& password) const;
   // Returns a call of the session's user, for the audit trail.
   [[nodiscard]] AdminCall own_call(const char* command) const;
-  void set_cookie(httplib::Response& response) const;
-  void delete_cookies(httplib::Response& response) const;
+  void set_cookie(OutgoingResponse& response) const;
+  void delete_cookies(OutgoingResponse& response) const;
 
   HttpConnection& connection_;
   const IncomingRequest& request_;

@@ -12,7 +12,7 @@
 namespace tandemq {
 namespace {
 
-void refuse_access(httplib::Response& response, const ConsoleRefusal& refusal) {
+void refuse_access(OutgoingResponse& response, const ConsoleRefusal& refusal) {
   using Cause = ConsoleRefusal::Cause;
   const int status = refusal.cause == Cause::denied   ? 401
                      : refusal.cause == Cause::paused ? 429
@@ -42,7 +42,7 @@ std::string cookie_line(const HttpConnection& connection, const std::string& ste
 
 }  // namespace
 
-void ConsoleRequest::set_cookie(httplib::Response& response) const {
+void ConsoleRequest::set_cookie(OutgoingResponse& response) const {
   const Milliseconds left =
       Instant{session_.ends_at_ms} - to_instant(std::chrono::system_clock::now());
   response.set_header("Set-Cookie",
@@ -50,7 +50,7 @@ void ConsoleRequest::set_cookie(httplib::Response& response) const {
                                   std::max(1s, std::chrono::ceil<Seconds>(left))));
 }
 
-void ConsoleRequest::delete_cookies(httplib::Response& response) const {
+void ConsoleRequest::delete_cookies(OutgoingResponse& response) const {
   for (const std::string& stem : parts_.callbacks.cookies)
     if (!request_.cookie(cookie_name(connection_, stem)).empty())
       response.set_header("Set-Cookie", cookie_line(connection_, stem, "", 0s));
@@ -65,7 +65,7 @@ AdminCall ConsoleRequest::own_call(const char* command) const {
   return call;
 }
 
-bool ConsoleRequest::authenticate(httplib::Response& response) {
+bool ConsoleRequest::authenticate(OutgoingResponse& response) {
   const bool signs_on =
       parts_.callbacks.sign_on && request_.bearer.empty() && !request_.sign_on.users.empty();
   std::vector<std::string> tokens;
@@ -96,7 +96,7 @@ bool ConsoleRequest::authenticate(httplib::Response& response) {
   return false;
 }
 
-bool ConsoleRequest::sign_on(httplib::Response& response) {
+bool ConsoleRequest::sign_on(OutgoingResponse& response) {
   const auto found = parts_.callbacks.sign_on(request_.sign_on, connection_.address());
   if (found) {
     session_ = *found;
@@ -110,7 +110,7 @@ bool ConsoleRequest::sign_on(httplib::Response& response) {
   return found.has_value();
 }
 
-void ConsoleRequest::show_session(httplib::Response& response) const {
+void ConsoleRequest::show_session(OutgoingResponse& response) const {
   Json session{
       {"user", session_.user}, {"role", name(session_.role)}, {"account", session_.has_account}};
   if (session_.is_sign_on()) session["sso"] = true;
@@ -118,7 +118,7 @@ void ConsoleRequest::show_session(httplib::Response& response) const {
   respond_json(response, 200, session);
 }
 
-void ConsoleRequest::log_in(httplib::Response& response) {
+void ConsoleRequest::log_in(OutgoingResponse& response) {
   if (request_.content_length > kSmallBodyMax)
     return refuse_console(response, 413,
                           fmt::format("A login has at most {} bytes.", kSmallBodyMax));
@@ -154,7 +154,7 @@ void ConsoleRequest::audit_refusal(const ConsoleRefusal& refusal) const {
 }
 
 // No other request counts as activity, because a page polls even when nobody is there.
-void ConsoleRequest::renew(httplib::Response& response) {
+void ConsoleRequest::renew(OutgoingResponse& response) {
   if (session_.number == 0) return refuse_console(response, 409, "Only a cookie needs a renewal.");
   auto renewed = parts_.callbacks.renew(session_.token, connection_.address());
   if (!renewed) return refuse_access(response, renewed.error());
@@ -163,7 +163,7 @@ void ConsoleRequest::renew(httplib::Response& response) {
   show_session(response);
 }
 
-void ConsoleRequest::log_out(httplib::Response& response) {
+void ConsoleRequest::log_out(OutgoingResponse& response) {
   const Result<void> ended = session_.number == 0
                                  ? failure("Revoke the API token, or sign out at the proxy.")
                                  : parts_.callbacks.log_out(session_);
@@ -189,7 +189,7 @@ Result<ConsoleSession> ConsoleRequest::confirm(const std::string& password) cons
 
 // The change ends all sessions of the account, so the caller gets a new one. Without that, the
 // password has changed all the same, and the next request asks for a login.
-void ConsoleRequest::change_password(httplib::Response& response) {
+void ConsoleRequest::change_password(OutgoingResponse& response) {
   const Result<Json> body = parse_json(request_.body);
   const std::string password = login_field(body, "new");
   if (password.empty())

@@ -1,230 +1,145 @@
 #include "admin/http/http_connection.hpp"
 
-#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
-#include "base/time.hpp"
 #include "os/socket_address.hpp"
 #include "outbound/http_message.hpp"
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <string_view>
+#include <exception>
+#include <future>
 #include <utility>
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <openssl/err.h>
-#include <openssl/ssl.h>
+#include <asio/ip/tcp.hpp>
+#include <asio/post.hpp>
 #include <poll.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kStopPoll = 50ms;  // A blocked worker notices a stop within this time.
-constexpr int kUnreadReads = 16;          // Each read fills one buffer.
-constexpr std::size_t kReadSize = 4'096;
+constexpr Milliseconds kStopPoll = 50ms;   // A blocked worker notices a stop within this time.
+constexpr Seconds kLastTransferTime = 1s;  // After a stop, for a client that does not stall.
+// A client that moves a byte now and then must not keep a worker for ever.
+constexpr int kTimeoutsPerTransfer = 10;
+constexpr int kUnreadReads = 16;  // Each read fills one buffer.
+constexpr std::size_t kLongBodyReadSize = 64U << 10U;
 constexpr char kTlsHandshakeRecord = 0x16;  // The type of the first record (RFC 8446, section 5.1).
-constexpr std::string_view kHeadEnd = "\r\n\r\n";
+constexpr std::string_view kContinueResponse = "HTTP/1.1 100 Continue\r\n\r\n";
 
-// Bytes. A request is in the input buffer or in its parsed fields. TLS adds its state and a record
-// in each direction, and during the handshake the buffer for the longest message of the protocol.
+// Bytes. A request is in the input buffer or in its parsed fields. TLS adds its state and three
+// records in each direction, two of them Asio's, and during the handshake the buffer for the
+// longest message of the protocol.
 constexpr std::size_t kPlainMemory = 48U << 10U;
-constexpr std::size_t kTlsMemory = 96U << 10U;
-constexpr std::size_t kHandshakeMemory = 256U << 10U;
+constexpr std::size_t kTlsMemory = 164U << 10U;
+constexpr std::size_t kHandshakeMemory = 324U << 10U;
 
 std::string peer_address_of(int socket) {
   const auto peer = peer_endpoint(socket);
   return peer ? format_endpoint(*peer) : "";
 }
 
-// The server of cpp-httplib without its sockets. Hides how the versions 0.11 and 0.18 of Debian 12
-// and 13 differ.
-class HttpEngine : public httplib::Server {
- public:
-  void process(auto& stream) {
-    svr_sock_ = stream.socket();  // Without a socket here, the library ends a stream at once.
-    bool closed = false;
-    if constexpr (requires { this->process_request(stream, true, closed, nullptr); }) {
-      this->process_request(stream, true, closed, nullptr);
-    } else {
-      this->process_request(stream, "", 0, "", 0, true, closed, nullptr);
-    }
-  }
-};
-
 }  // namespace
 
-// Gives the library a fixed request in place of the client's, and takes its response. No method
-// is marked `override`, because the virtual ones differ between the versions of the library.
-class HttpConnection::ResponseStream : public httplib::Stream {
- public:
-  // Brotli is not offered: it takes 20 times as long as gzip, 29 ms for 17 KB of metrics.
-  explicit ResponseStream(HttpConnection& connection)
-      : connection_(connection),
-        unread_(fmt::format(
-            "{} / HTTP/1.1\r\n{}", connection.request_.method == "HEAD" ? "HEAD" : "GET",
-            connection.request_.accepts_gzip ? "Accept-Encoding: gzip\r\n\r\n" : "\r\n")) {}
-
-  ssize_t read(char* to, std::size_t size) {
-    const std::size_t count = unread_.copy(to, size);
-    unread_.erase(0, count);
-    return static_cast<ssize_t>(count);
-  }
-  ssize_t write(const char* from, std::size_t size) {
-    connection_.output_.append(from, size);
-    failed_ =
-        failed_ || (connection_.is_trusted() && !connection_.complete(&HttpConnection::flush));
-    return failed_ ? -1 : static_cast<ssize_t>(size);
-  }
-  bool is_readable() const { return !unread_.empty(); }
-  // socat and `nc -N` shut down their output after the request, and then read the response. A unix
-  // socket reports a full close as POLLHUP. With TCP both look the same, and count as a disconnect.
-  bool is_writable() const {
-    pollfd closed{socket(), static_cast<short>(connection_.address_.empty() ? 0 : POLLRDHUP), 0};
-    return !failed_ && poll(&closed, 1, 0) <= 0;
-  }
-  bool wait_readable() const { return is_readable(); }
-  bool wait_writable() const { return is_writable(); }
-  time_t duration() const { return 0; }
-  void get_remote_ip_and_port(std::string&, int&) const {}
-  void get_local_ip_and_port(std::string&, int&) const {}
-  socket_t socket() const { return connection_.socket(); }
-
- private:
-  HttpConnection& connection_;
-  std::string unread_;
-  bool failed_ = false;
-};
-
-HttpConnection::HttpConnection(int socket, std::shared_ptr<SSL_CTX> context,
-                               const std::atomic<bool>& stopping)
-    : socket_(socket),
-      address_(peer_address_of(socket)),
+HttpConnection::HttpConnection(asio::io_context& io, Descriptor accepted,
+                               std::shared_ptr<SSL_CTX> context, const std::atomic<bool>& stopping)
+    : io_(io),
+      descriptor_(accepted.number()),
+      address_(peer_address_of(descriptor_)),
       context_(std::move(context)),
       stopping_(stopping),
-      awaited_(POLLIN) {
-  const int on = 1;  // The library writes head and body one after the other.
-  setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+      socket_(io) {
+  asio::error_code error;
+  socket_.assign(asio::generic::stream_protocol(AF_UNSPEC, 0), descriptor_, error);
+  if (error) return;  // The first read fails, and ends the connection.
+  accepted.release();
+  socket_.non_blocking(true, error);                         // close() must not wait.
+  socket_.set_option(asio::ip::tcp::no_delay(true), error);  // A stream has small writes.
 }
 
-HttpConnection::~HttpConnection() {
-  if (tls_) SSL_shutdown(tls_.get());
-  ERR_clear_error();
+void HttpConnection::detect_tls(const Done& done) {
+  if (!context_) return done(false);
+  socket_.async_receive(
+      asio::buffer(buffer_, 1), Socket::message_peek,
+      Transferred([self = shared_from_this(), done](const asio::error_code& error, std::size_t) {
+        done(!error && self->buffer_.front() == kTlsHandshakeRecord);
+      }));
+}
+
+void HttpConnection::read_tls_request(const Done& done) {
+  SSL* const ssl = SSL_new(context_.get());
+  if (ssl == nullptr) return done(false);
+  tls_.emplace(socket_, ssl);
+  is_in_handshake_ = true;
+  tls_->async_handshake(asio::ssl::stream_base::server,
+                        [self = shared_from_this(), done](const asio::error_code& error) {
+                          if (error) return done(false);
+                          self->is_in_handshake_ = false;
+                          self->read_request(done);
+                        });
+}
+
+void HttpConnection::read_request(const Done& done) {
+  if (reader_.is_ready()) return done(true);
+  if (is_abandoned_) {
+    reader_.abandon();
+    return done(reader_.is_ready());
+  }
+  const Done resume = [self = shared_from_this(), done](bool succeeded) {
+    if (!succeeded) self->is_abandoned_ = true;
+    self->read_request(done);
+  };
+  if (reader_.take_expectation()) return write_all(kContinueResponse, resume);
+  read_some(asio::buffer(buffer_, reader_.room()),
+            [this, resume](const asio::error_code& error, std::size_t size) {
+              reader_.add({buffer_.data(), size});
+              resume(!error);
+            });
+}
+
+void HttpConnection::abandon_request() {
+  is_abandoned_ = true;
+  asio::error_code ignored;
+  socket_.cancel(ignored);
+}
+
+void HttpConnection::flush(const Done& done) {
+  write_all(output_, done);
+}
+
+void HttpConnection::close() {
+  asio::error_code error;
+  if (tls_ && !is_in_handshake_) {
+    SSL_set_shutdown(tls_->native_handle(), SSL_RECEIVED_SHUTDOWN);  // Expects no reply.
+    tls_->shutdown(error);
+  }
   // Unread bytes would make the kernel discard the response.
-  char unread[kReadSize];
   for (int i = 0; i < kUnreadReads; ++i)
-    if (recv(socket_.number(), unread, sizeof unread, 0) <= 0) break;
-}
-
-HttpConnection::Progress HttpConnection::read_request() {
-  if (const Progress detected = detect_tls(); detected != Progress::done) return detected;
-  Progress progress = read_head();
-  if (progress == Progress::done && request_.error_status == 0 &&
-      request_.content_length <= kSmallBodyMax)
-    progress = read_rest_of_body();
-  return progress == Progress::closed ? abandon_request() : progress;
-}
-
-HttpConnection::Progress HttpConnection::abandon_request() {
-  if (!has_head_ && input_.empty()) return Progress::closed;
-  request_ = parse_request_head({});
-  return Progress::done;
-}
-
-// The first read does the handshake.
-HttpConnection::Progress HttpConnection::detect_tls() {
-  if (has_begun_ || !context_) return Progress::done;
-  char first = 0;
-  const ssize_t count = recv(socket_.number(), &first, 1, MSG_PEEK);
-  if (count <= 0) return count == 0 ? Progress::closed : after_failure(POLLIN);
-  has_begun_ = true;
-  if (first != kTlsHandshakeRecord) return Progress::done;
-  tls_.reset(SSL_new(context_.get()));
-  if (!tls_ || SSL_set_fd(tls_.get(), socket_.number()) != 1) return Progress::closed;
-  SSL_set_accept_state(tls_.get());
-  SSL_set_mode(tls_.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-  SSL_clear_mode(tls_.get(), SSL_MODE_AUTO_RETRY);  // A read returns after a record without data.
-  return Progress::done;
-}
-
-HttpConnection::Progress HttpConnection::read_head() {
-  while (!has_head_) {
-    const std::size_t before = input_.size();
-    if (const Progress got = receive(kRequestHeadMax - before); got != Progress::done) return got;
-    const std::size_t end = input_.find(kHeadEnd, before - std::min(before, kHeadEnd.size()));
-    if (end == std::string::npos) {
-      if (input_.size() < kRequestHeadMax && is_http_text(std::string_view(input_).substr(before)))
-        continue;
-      return Progress::closed;
-    }
-    request_ = parse_request_head(std::string_view(input_).substr(0, end + kHeadEnd.size()));
-    input_ = input_.substr(end + kHeadEnd.size(), request_.content_length);
-    input_.shrink_to_fit();
-    has_head_ = true;
-  }
-  return Progress::done;
-}
-
-HttpConnection::Progress HttpConnection::read_rest_of_body() {
-  if (request_.body.size() == request_.content_length) return Progress::done;
-  if (std::exchange(request_.expects_continue, false)) {
-    output_ = "HTTP/1.1 100 Continue\r\n\r\n";
-    if (flush() == Progress::closed) return Progress::closed;
-  }
-  while (input_.size() < request_.content_length)
-    if (const Progress got = receive(request_.content_length - input_.size());
-        got != Progress::done)
-      return got;
-  request_.body = std::exchange(input_, {});
-  return Progress::done;
-}
-
-HttpConnection::Progress HttpConnection::receive(std::size_t size_max) {
-  std::array<char, kReadSize> buffer;
-  const std::size_t size = std::min(size_max, buffer.size());
-  ERR_clear_error();
-  const ssize_t count = tls_ ? SSL_read(tls_.get(), buffer.data(), static_cast<int>(size))
-                             : recv(socket_.number(), buffer.data(), size, 0);
-  if (count <= 0) return count == 0 ? Progress::closed : after_failure(POLLIN);
-  input_.append(buffer.data(), static_cast<std::size_t>(count));
-  return Progress::done;
-}
-
-HttpConnection::Progress HttpConnection::flush() {
-  while (sent_ < output_.size()) {
-    const char* const from = output_.data() + sent_;
-    const std::size_t size = std::min<std::size_t>(output_.size() - sent_, INT32_MAX);
-    ERR_clear_error();
-    const ssize_t count = tls_ ? SSL_write(tls_.get(), from, static_cast<int>(size))
-                               : send(socket_.number(), from, size, MSG_NOSIGNAL);
-    if (count <= 0) return count == 0 ? Progress::closed : after_failure(POLLOUT);
-    sent_ += static_cast<std::size_t>(count);
-  }
-  output_.clear();
-  sent_ = 0;
-  return Progress::done;
-}
-
-HttpConnection::Progress HttpConnection::after_failure(short event) {
-  awaited_ = event;
-  if (!tls_) return errno == EAGAIN || errno == EINTR ? Progress::waiting : Progress::closed;
-  const int error = SSL_get_error(tls_.get(), -1);
-  if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) return Progress::closed;
-  awaited_ = error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT;
-  return Progress::waiting;
+    if (socket_.read_some(asio::buffer(buffer_), error) == 0) break;
+  socket_.close(error);
 }
 
 std::size_t HttpConnection::memory_max() const {
-  if (!tls_) return kPlainMemory + output_.capacity();
-  return (SSL_is_init_finished(tls_.get()) == 1 ? kTlsMemory : kHandshakeMemory) +
-         output_.capacity();
+  if (is_in_handshake_) return kHandshakeMemory;
+  return (tls_ ? kTlsMemory : kPlainMemory) + output_.capacity();
 }
 
-bool HttpConnection::may_do_handshake() const {
-  return tls_ ? SSL_is_init_finished(tls_.get()) != 1 : context_ && !has_begun_;
+void HttpConnection::read_some(asio::mutable_buffer into, Transferred done) {
+  if (tls_) return tls_->async_read_some(into, std::move(done));
+  socket_.async_read_some(into, std::move(done));
+}
+
+void HttpConnection::write_some(std::string_view bytes, Transferred done) {
+  const asio::const_buffer from(bytes.data(), bytes.size());
+  if (tls_) return tls_->async_write_some(from, std::move(done));
+  socket_.async_write_some(from, std::move(done));
+}
+
+void HttpConnection::write_all(std::string_view bytes, const Done& done) {
+  if (bytes.empty()) return done(true);
+  write_some(bytes, [self = shared_from_this(), bytes, done](const asio::error_code& error,
+                                                             std::size_t size) {
+    if (error) return done(false);
+    self->write_all(bytes.substr(size), done);
+  });
 }
 
 void HttpConnection::trust(Milliseconds timeout) {
@@ -232,42 +147,91 @@ void HttpConnection::trust(Milliseconds timeout) {
   if (on_trust_) on_trust_();
 }
 
+std::size_t HttpConnection::await(Time& end, const std::function<void(Transferred)>& start) {
+  const Time now = Time::clock::now();
+  if (stopping_) end = std::min<Time>(end, now + kLastTransferTime);
+  if (now >= end) return 0;
+  const Time deadline = std::min<Time>(end, now + timeout_);
+  const auto result = std::make_shared<std::promise<std::size_t>>();
+  std::future<std::size_t> transferred = result->get_future();
+  asio::post(io_, [start, result] {
+    start([result](const asio::error_code& error, std::size_t size) {
+      result->set_value(error ? 0 : size);
+    });
+  });
+  // The operation uses the caller's bytes, so even a cancelled one must be waited for.
+  while (transferred.wait_for(kStopPoll) != std::future_status::ready)
+    if (stopping_ || Time::clock::now() >= deadline)
+      asio::post(io_, [self = shared_from_this()] { self->abandon_request(); });
+  return transferred.get();
+}
+
 bool HttpConnection::read_body() {
-  return complete(&HttpConnection::read_rest_of_body);
-}
-
-bool HttpConnection::complete(Progress (HttpConnection::*step)()) {
-  // A client that moves a byte now and then must not keep a worker for ever.
-  constexpr int kTimeoutsMax = 10;
-  const auto end = std::chrono::steady_clock::now() + kTimeoutsMax * timeout_;
-  Progress progress = (this->*step)();
-  for (; progress == Progress::waiting; progress = (this->*step)()) {
-    const auto deadline = std::min(end, std::chrono::steady_clock::now() + timeout_);
-    pollfd ready{socket_.number(), awaited_, 0};
-    do {
-      if (stopping_ || std::chrono::steady_clock::now() >= deadline) return false;
-    } while (poll(&ready, 1, static_cast<int>(kStopPoll.count())) <= 0);
+  if (reader_.room() == 0) return true;
+  if (reader_.take_expectation() && !send(kContinueResponse)) return false;
+  std::string part(kLongBodyReadSize, '\0');
+  Time end = Time::clock::now() + kTimeoutsPerTransfer * timeout_;
+  while (reader_.room() > 0) {
+    const asio::mutable_buffer into = asio::buffer(part, reader_.room());
+    const std::size_t size =
+        await(end, [this, into](Transferred done) { read_some(into, std::move(done)); });
+    if (size == 0) return false;
+    reader_.add({part.data(), size});
   }
-  return progress == Progress::done;
+  return true;
 }
 
-void HttpConnection::respond(const std::function<void(httplib::Response&)>& handler,
+bool HttpConnection::send(std::string_view bytes) {
+  Time end = Time::clock::now() + kTimeoutsPerTransfer * timeout_;
+  while (!bytes.empty()) {
+    const std::size_t size =
+        await(end, [this, bytes](Transferred done) { write_some(bytes, std::move(done)); });
+    if (size == 0) return false;
+    bytes.remove_prefix(size);
+  }
+  return true;
+}
+
+// socat and `nc -N` shut down their output after the request, and then read the response. A unix
+// socket reports a full close as POLLHUP. With TCP both look the same, and count as a disconnect.
+bool HttpConnection::has_left() const {
+  pollfd closed{descriptor_, static_cast<short>(address_.empty() ? 0 : POLLRDHUP), 0};
+  return poll(&closed, 1, 0) > 0;
+}
+
+void HttpConnection::send_stream(const OutgoingResponse& response) {
+  using Progress = OutgoingResponse::Progress;
+  const bool has_chunks = !response.stream_size;
+  bool is_intact = true;
+  const OutgoingResponse::Send send_part = [&](std::string_view bytes) {
+    if (is_intact && !bytes.empty()) is_intact = has_chunks ? send(http_chunk(bytes)) : send(bytes);
+    return is_intact;
+  };
+  Progress progress = Progress::more;
+  while (progress == Progress::more && is_intact && !stopping_ && !has_left())
+    progress = response.stream(send_part);
+  if (progress == Progress::done && is_intact && has_chunks)
+    static_cast<void>(send(http_chunk({})));
+}
+
+void HttpConnection::respond(const std::function<void(OutgoingResponse&)>& handler,
                              RefuseRequest refuse) {
-  HttpEngine engine;
-  engine.set_pre_routing_handler([&](const httplib::Request&, httplib::Response& response) {
-    if (request_.error_status != 0) {
-      refuse(response, request_.error_status, request_.error);
+  OutgoingResponse response;
+  try {
+    if (request().error_status != 0) {
+      refuse(response, request().error_status, request().error);
     } else {
       handler(response);
     }
-    return httplib::Server::HandlerResponse::Handled;
-  });
-  engine.set_exception_handler(
-      [refuse](const httplib::Request&, httplib::Response& response, std::exception_ptr) {
-        refuse(response, 500, "The request failed: out of memory, or a bug in the broker.");
-      });
-  ResponseStream stream(*this);
-  engine.process(stream);
+  } catch (const std::exception&) {
+    response = {};
+    refuse(response, 500, "The request failed: out of memory, or a bug in the broker.");
+  }
+  if (!is_trusted()) {
+    output_ = response.text_for(request());
+  } else if (send(response.text_for(request())) && response.stream) {
+    send_stream(response);
+  }
 }
 
 }  // namespace tandemq

@@ -6,22 +6,25 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <future>
 #include <utility>
 
-#include <poll.h>
-#include <sys/eventfd.h>
+#include <asio/executor_work_guard.hpp>
+#include <asio/post.hpp>
 #include <sys/socket.h>
 
 namespace tandemq {
 namespace {
 
-// A handshake costs a hundred times as much as an accept. With few of them for each poll, most
+// A handshake costs a hundred times as much as an accept. With few of them for each turn, most
 // connections of a flood are evicted before they cost one, and the listen queue stays short.
-constexpr int kAcceptsPerPoll = 64;
-constexpr std::size_t kHandshakesPerPoll = 2;
+constexpr int kHttpAcceptsPerTurn = 64;
+constexpr std::size_t kHttpHandshakesPerTurn = 2;
 constexpr Milliseconds kAcceptPause = 100ms;  // After accept() fails for lack of files.
 constexpr Seconds kEvictionReportInterval = 1s;
-constexpr Seconds kLongestPoll = 1h;
+constexpr Seconds kLongestHttpWait = 1h;
+// A cancellation can miss a TLS read, which has several steps. The connection is then closed.
+constexpr Seconds kCancelledReadTimeout = 1s;
 constexpr std::size_t kBrowserConnections = 8;  // An address with so many is not at a disadvantage.
 
 // The signals of the process are for the core thread. The workers inherit the mask.
@@ -35,111 +38,139 @@ void block_signals() {
 
 HttpLoop::HttpLoop(const Settings& settings)
     : settings_(settings),
-      workers_(std::in_place, settings.workers_max, [] { name_thread("requests"); }),
-      wakeup_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
+      listening_(io_, settings.listening),
+      timer_(io_),
+      workers_(std::in_place, settings.workers_max, [] { name_thread("requests"); }) {}
 
+// The loop outlasts the workers, because it sends their last responses.
 HttpLoop::~HttpLoop() {
-  if (!is_open()) return;
   stopping_ = true;
-  eventfd_write(wakeup_.number(), 1);
-  if (thread_.joinable()) thread_.join();
+  if (thread_.joinable()) {
+    std::promise<void> noticed;  // From then on, the loop does not use `workers_`.
+    const std::future<void> has_noticed = noticed.get_future();
+    asio::post(io_, [&noticed] { noticed.set_value(); });
+    has_noticed.wait();
+    workers_.reset();
+    asio::post(io_, [this] { io_.stop(); });
+    thread_.join();
+  }
+  listening_.release();
 }
 
 void HttpLoop::start(Callbacks callbacks) {
   callbacks_ = std::move(callbacks);
-  thread_ = std::thread([this] { run(); });
+  thread_ = std::thread([this] {
+    name_thread(settings_.thread_name);
+    block_signals();
+    const auto work = asio::make_work_guard(io_);
+    schedule_turn();
+    io_.run();
+    for (const ClientPtr& client : clients_) close(*client);
+  });
 }
 
 void HttpLoop::set_accepting(bool accepts) {
   accepts_ = accepts;
-  eventfd_write(wakeup_.number(), 1);
+  asio::post(io_, [this] { schedule_turn(); });
 }
 
-void HttpLoop::run() {
-  name_thread(settings_.thread_name);
-  block_signals();
-  while (!stopping_) {
-    poll_once();
-    std::vector<std::shared_ptr<HttpConnection>> unsent;
-    {
-      const std::lock_guard lock(mutex_);
-      unsent.swap(unsent_);
-    }
-    for (auto& connection : unsent) add(std::move(connection), Stage::writing);
-    for (std::size_t queue = 0; queue < kQueues; ++queue) dispatch(queue);
-    std::erase_if(clients_, [](const Client& client) { return !client.connection; });
-    if (const Time now = Time::clock::now(); evicted_ > 0 && now >= report_at_) {
-      if (callbacks_.report_evicted) callbacks_.report_evicted(evicted_network_, evicted_);
-      evicted_ = 0;
-      report_at_ = now + kEvictionReportInterval;
-    }
-  }
-  workers_.reset();
-  // Closing a TLS connection writes to it, which must not raise SIGPIPE in another thread.
-  clients_.clear();
-  unsent_.clear();
+void HttpLoop::schedule_turn() {
+  if (!std::exchange(has_turn_, true)) asio::post(io_, [this] { take_turn(); });
 }
 
-void HttpLoop::poll_once() {
+void HttpLoop::take_turn() {
+  has_turn_ = false;
+  if (stopping_) return;
+  start_handshakes();
+  for (std::size_t queue = 0; queue < kQueues; ++queue) dispatch(queue);
+  std::erase_if(clients_, [](const ClientPtr& client) { return !client->connection; });
+
   const Time now = Time::clock::now();
-  const bool is_paused = now < accept_at_;
-  Time until = is_paused ? accept_at_ : now + kLongestPoll;
-  if (evicted_ > 0) until = std::min(until, report_at_);
-  std::vector<pollfd> watched;
-  watched.reserve(clients_.size() + 2);
-  for (const Client& client : clients_) {
-    const bool waits = client.stage != Stage::queued;
-    watched.push_back(
-        {waits ? client.connection->socket() : -1, client.connection->awaited_events(), 0});
-    if (waits) until = std::min(until, client.deadline);
+  Time next = now < accept_at_ ? accept_at_ : now + kLongestHttpWait;
+  for (const ClientPtr& client : clients_) {
+    if (client->stage == Stage::queued) continue;
+    if (now >= client->deadline && client->stage == Stage::reading) {
+      client->connection->abandon_request();
+      client->stage = Stage::ending;
+      client->deadline = now + kCancelledReadTimeout;
+    }
+    if (now >= client->deadline) close(*client);
+    next = std::min(next, client->deadline);
   }
-  watched.push_back({wakeup_.number(), POLLIN, 0});
-  watched.push_back({accepts_ && !is_paused ? settings_.listening : -1, POLLIN, 0});
-  const auto wait = std::chrono::ceil<Milliseconds>(std::max(until, now) - now);
-  poll(watched.data(), watched.size(), static_cast<int>(wait.count()));
-  eventfd_t wakeups = 0;
-  eventfd_read(wakeup_.number(), &wakeups);
-  std::vector<Client*> handshakes;
-  for (std::size_t i = 0; i < clients_.size(); ++i) {
-    Client& client = clients_[i];
-    const bool is_ready = watched[i].revents != 0;
-    const bool is_costly = is_ready && client.connection && client.connection->may_do_handshake();
-    if (is_costly) handshakes.push_back(&client);
-    advance(client, is_ready && !is_costly);
+  if (evicted_ > 0 && now >= report_at_) {
+    if (callbacks_.report_evicted) callbacks_.report_evicted(evicted_network_, evicted_);
+    evicted_ = 0;
+    report_at_ = now + kEvictionReportInterval;
   }
-  // The address with the fewest connections goes first. Of these the newest and the oldest
-  // connection take turns, so that neither stalled nor fresh ones starve the others.
-  std::erase_if(handshakes, [](const Client* client) { return !client->connection; });
-  for (std::size_t i = 0; i < kHandshakesPerPoll && !handshakes.empty(); ++i) {
-    const auto is_less_loaded = [this](const Client* one, const Client* other) {
-      return load_of(*one) < load_of(*other);
-    };
-    Client* const next =
-        i % 2 == 0 ? *std::min_element(handshakes.rbegin(), handshakes.rend(), is_less_loaded)
-                   : *std::min_element(handshakes.begin(), handshakes.end(), is_less_loaded);
-    std::erase(handshakes, next);
-    advance(*next, true);
-  }
-  if (watched.back().revents != 0) accept_some();
+  timer_.expires_at(evicted_ > 0 ? std::min(next, report_at_) : next);
+  timer_.async_wait([this](const asio::error_code& error) {
+    if (!error) schedule_turn();
+  });
+  if (accepts_ && now >= accept_at_ && !std::exchange(awaits_connection_, true))
+    listening_.async_wait(asio::posix::descriptor_base::wait_read,
+                          [this](const asio::error_code&) { accept_some(); });
 }
 
+// Asio's acceptor cannot set SOCK_CLOEXEC, so child processes would inherit its connections.
 void HttpLoop::accept_some() {
-  for (int i = 0; i < kAcceptsPerPoll && accepts_ && !stopping_; ++i) {
-    const int socket = accept4(settings_.listening, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
-    if (socket < 0) {
+  awaits_connection_ = false;
+  schedule_turn();
+  for (int i = 0; i < kHttpAcceptsPerTurn && accepts_ && !stopping_; ++i) {
+    Descriptor accepted(accept4(settings_.listening, nullptr, nullptr, SOCK_CLOEXEC));
+    if (!accepted) {
       if (errno != EAGAIN && errno != ECONNABORTED) accept_at_ = Time::clock::now() + kAcceptPause;
       return;
     }
-    add(std::make_shared<HttpConnection>(socket, tls_.load(), stopping_), Stage::reading);
+    const auto connection =
+        std::make_shared<HttpConnection>(io_, std::move(accepted), tls_.load(), stopping_);
+    connection->detect_tls([this, client = add(connection, Stage::reading)](bool uses_tls) {
+      if (!client->connection) return;
+      if (!uses_tls) return client->connection->read_request(on_request(client));
+      client->stage = Stage::before_handshake;
+      schedule_turn();
+    });
+    make_room();
   }
 }
 
-void HttpLoop::add(std::shared_ptr<HttpConnection> connection, Stage stage) {
+// The address with the fewest connections goes first. Of these the newest and the oldest connection
+// take turns, so that neither stalled nor fresh ones starve the others.
+void HttpLoop::start_handshakes() {
+  for (std::size_t i = 0; i < kHttpHandshakesPerTurn; ++i) {
+    const ClientPtr client = next_in(Stage::before_handshake, 0, i % 2 == 0);
+    if (!client) return;
+    client->stage = Stage::reading;
+    client->connection->read_tls_request(on_request(client));
+    make_room();
+  }
+  schedule_turn();
+}
+
+HttpLoop::ClientPtr HttpLoop::next_in(Stage stage, std::size_t queue, bool prefers_newest) const {
+  ClientPtr next;
+  for (const ClientPtr& client : clients_) {
+    if (!client->connection || client->stage != stage || client->queue != queue) continue;
+    if (!next || load_of(*client) < load_of(*next) ||
+        (prefers_newest && load_of(*client) == load_of(*next)))
+      next = client;
+  }
+  return next;
+}
+
+HttpConnection::Done HttpLoop::on_request(const ClientPtr& client) {
+  return [this, client](bool has_request) {
+    if (!has_request || !client->connection) return close(*client);
+    client->stage = Stage::queued;
+    if (callbacks_.queue_of) client->queue = callbacks_.queue_of(client->connection->request());
+    schedule_turn();
+  };
+}
+
+HttpLoop::ClientPtr HttpLoop::add(std::shared_ptr<HttpConnection> connection, Stage stage) {
   std::string network = network_of(connection->address());
   ++counts_[network];
-  clients_.push_back(
-      {std::move(connection), std::move(network), stage, Time::clock::now() + settings_.timeout});
-  make_room();
+  return clients_.emplace_back(std::make_shared<Client>(Client{
+      std::move(connection), std::move(network), stage, Time::clock::now() + settings_.timeout}));
 }
 
 std::shared_ptr<HttpConnection> HttpLoop::remove(Client& client) {
@@ -147,22 +178,9 @@ std::shared_ptr<HttpConnection> HttpLoop::remove(Client& client) {
   return std::exchange(client.connection, nullptr);
 }
 
-void HttpLoop::advance(Client& client, bool is_ready) {
-  using Progress = HttpConnection::Progress;
-  if (!client.connection || client.stage == Stage::queued) return;
-  HttpConnection& connection = *client.connection;
-  const bool reads = client.stage == Stage::reading;
-  Progress progress = Progress::waiting;
-  if (is_ready) progress = reads ? connection.read_request() : connection.flush();
-  if (progress == Progress::waiting && Time::clock::now() >= client.deadline)
-    progress = reads ? connection.abandon_request() : Progress::closed;
-  if (progress == Progress::done && reads) {
-    client.stage = Stage::queued;
-    if (callbacks_.queue_of) client.queue = callbacks_.queue_of(connection.request());
-  } else if (progress != Progress::waiting) {
-    remove(client);
-  }
-  if (is_ready) make_room();  // The client may have begun a TLS handshake.
+void HttpLoop::close(Client& client) {
+  if (client.connection) remove(client)->close();
+  schedule_turn();
 }
 
 std::size_t HttpLoop::load_of(const Client& client) const {
@@ -172,54 +190,48 @@ std::size_t HttpLoop::load_of(const Client& client) const {
 void HttpLoop::make_room() {
   std::size_t bytes = 0;
   std::size_t count = 0;
-  for (const Client& client : clients_) {
-    if (!client.connection) continue;
-    bytes += client.connection->memory_max();
+  for (const ClientPtr& client : clients_) {
+    if (!client->connection) continue;
+    bytes += client->connection->memory_max();
     ++count;
   }
   for (; bytes > kMemoryBudget && count > 1; --count) {
-    Client& victim = *std::ranges::max_element(
-        clients_, {}, [this](const Client& client) { return load_of(client); });
-    bytes -= remove(victim)->memory_max();
+    Client& victim = **std::ranges::max_element(
+        clients_, {}, [this](const ClientPtr& client) { return load_of(*client); });
+    bytes -= victim.connection->memory_max();
+    close(victim);
     evicted_network_ = victim.network;
     ++evicted_;
   }
 }
 
-// Serves the address with the fewest connections first, and of these the oldest request.
 void HttpLoop::dispatch(std::size_t queue) {
   while (busy_[queue] < kWorkersPerQueue) {
-    Client* next = nullptr;
-    for (Client& client : clients_)
-      if (client.connection && client.stage == Stage::queued && client.queue == queue &&
-          (next == nullptr || load_of(client) < load_of(*next)))
-        next = &client;
-    if (next == nullptr) return;
-    ++busy_[queue];
-    if (!workers_->run([this, queue, connection = remove(*next)]() mutable {
-          serve(std::move(connection), queue);
-        })) {
-      --busy_[queue];
+    const ClientPtr next = next_in(Stage::queued, queue, false);
+    if (!next) return;
+    if (workers_->run([this, queue, connection = remove(*next)] { serve(connection, queue); })) {
+      ++busy_[queue];
+    } else {
       evicted_network_ = next->network;
       ++evicted_;
     }
   }
 }
 
-void HttpLoop::serve(std::shared_ptr<HttpConnection> connection, std::size_t queue) {
-  const auto leave_queue = [this, queue] {
-    --busy_[queue];
-    eventfd_write(wakeup_.number(), 1);
-  };
-  connection->on_trust(leave_queue);
+void HttpLoop::serve(const std::shared_ptr<HttpConnection>& connection, std::size_t queue) {
+  connection->on_trust([this, queue] { asio::post(io_, [this, queue] { leave_queue(queue); }); });
   callbacks_.serve(*connection);
-  if (connection->is_trusted()) return;
-  if (connection->flush() == HttpConnection::Progress::waiting) {
-    const std::lock_guard lock(mutex_);
-    unsent_.push_back(connection);
-  }
-  connection.reset();
-  leave_queue();
+  asio::post(io_, [this, connection, queue] {
+    if (connection->is_trusted()) return connection->close();
+    connection->flush([this, client = add(connection, Stage::ending)](bool) { close(*client); });
+    make_room();
+    leave_queue(queue);
+  });
+}
+
+void HttpLoop::leave_queue(std::size_t queue) {
+  --busy_[queue];
+  schedule_turn();
 }
 
 }  // namespace tandemq

@@ -1,13 +1,12 @@
-// HttpLoop: the event loop of an HTTP server. One thread accepts connections, does the TLS
-// handshakes, reads the requests, and sends responses that a client takes slowly. Only a complete
-// request gets a worker thread, and a worker waits only for a client that it has trusted.
+// HttpLoop: the Asio event loop of an HTTP server. One thread accepts connections, does the TLS
+// handshakes, reads the requests and sends the responses. Only a complete request gets a worker
+// thread, and a worker waits only for a client that it has trusted.
 // The connections in the loop share a memory budget. When it is exhausted, the loop closes the
 // oldest connection of the address that has the most. Owned by a server.
 #pragma once
 
 #include "admin/http/http_connection.hpp"
 #include "base/time.hpp"
-#include "os/descriptor.hpp"
 #include "os/worker_pool.hpp"
 
 #include <array>
@@ -18,11 +17,14 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
 #include <vector>
+
+#include <asio/io_context.hpp>
+#include <asio/posix/stream_descriptor.hpp>
+#include <asio/steady_timer.hpp>
 
 namespace tandemq {
 
@@ -53,8 +55,6 @@ class HttpLoop {
   HttpLoop(const HttpLoop&) = delete;
   HttpLoop& operator=(const HttpLoop&) = delete;
 
-  // Returns false, with errno set, if the constructor could not create its eventfd.
-  [[nodiscard]] bool is_open() const { return static_cast<bool>(wakeup_); }
   void start(Callbacks callbacks);
 
   // ---- Any thread.
@@ -67,7 +67,12 @@ class HttpLoop {
 
  private:
   using Time = std::chrono::steady_clock::time_point;
-  enum class Stage : std::uint8_t { reading, queued, writing };
+  enum class Stage : std::uint8_t {
+    reading,
+    before_handshake,  // Waits for its turn to begin the TLS handshake.
+    queued,            // Waits for a worker.
+    ending             // Takes its response, or has missed the deadline for its request.
+  };
   struct Client {
     std::shared_ptr<HttpConnection> connection;  // Null once it has left the loop.
     std::string network;
@@ -75,18 +80,26 @@ class HttpLoop {
     Time deadline;  // Does not apply while it is queued.
     std::size_t queue = 0;
   };
+  using ClientPtr = std::shared_ptr<Client>;
 
-  void run();
-  void poll_once();
+  // Has take_turn() run once, after the handlers that are ready.
+  void schedule_turn();
+  // Starts handshakes and workers, enforces the deadlines, and sets the timer for the next one.
+  void take_turn();
   void accept_some();
-  void add(std::shared_ptr<HttpConnection> connection, Stage stage);
+  void start_handshakes();
+  // Returns the oldest or newest such client of the address with the fewest connections, or null.
+  [[nodiscard]] ClientPtr next_in(Stage stage, std::size_t queue, bool prefers_newest) const;
+  // Returns the callback that queues the client's request.
+  HttpConnection::Done on_request(const ClientPtr& client);
+  ClientPtr add(std::shared_ptr<HttpConnection> connection, Stage stage);
   std::shared_ptr<HttpConnection> remove(Client& client);
-  void advance(Client& client, bool is_ready);
+  void close(Client& client);
   void make_room();
   void dispatch(std::size_t queue);
-  // Answers the request, on a worker thread. Hands the connection back to the loop if an untrusted
-  // client has not taken the whole response yet.
-  void serve(std::shared_ptr<HttpConnection> connection, std::size_t queue);
+  // Answers the request, on a worker thread, and hands the connection back to the loop.
+  void serve(const std::shared_ptr<HttpConnection>& connection, std::size_t queue);
+  void leave_queue(std::size_t queue);
   [[nodiscard]] std::size_t load_of(const Client& client) const;
 
   const Settings settings_;
@@ -94,12 +107,15 @@ class HttpLoop {
   std::atomic<std::shared_ptr<SSL_CTX>> tls_;
   std::atomic<bool> accepts_{true};
   std::atomic<bool> stopping_{false};
-  std::array<std::atomic<std::size_t>, kQueues> busy_{};  // Workers, by queue.
-  std::mutex mutex_;                                      // Guards `unsent_`.
-  std::vector<std::shared_ptr<HttpConnection>> unsent_;   // Handed back by workers.
+  asio::io_context io_;
 
   // Only the thread of the loop uses these.
-  std::vector<Client> clients_;                // The oldest first.
+  asio::posix::stream_descriptor listening_;
+  asio::steady_timer timer_;
+  bool awaits_connection_ = false;
+  bool has_turn_ = false;                      // take_turn() is scheduled.
+  std::array<std::size_t, kQueues> busy_{};    // Workers, by queue.
+  std::vector<ClientPtr> clients_;             // The oldest first.
   std::map<std::string, std::size_t> counts_;  // Clients, by network.
   Time accept_at_{};
   Time report_at_{};
@@ -108,7 +124,6 @@ class HttpLoop {
 
   std::optional<WorkerPool> workers_;
   std::thread thread_;
-  const Descriptor wakeup_;  // An eventfd.
 };
 
 }  // namespace tandemq

@@ -15,7 +15,6 @@
 #include <string_view>
 #include <utility>
 
-#include <httplib.h>
 #include <openssl/crypto.h>
 #include <sys/socket.h>
 
@@ -52,13 +51,13 @@ Descriptor listen_on(const SocketAddress& address) {
   return listening;
 }
 
-void respond_text(httplib::Response& response, int status, const std::string& body,
+void respond_text(OutgoingResponse& response, int status, const std::string& body,
                   const char* type) {
   response.status = status;
   response.set_content(body, type);
 }
 
-void refuse(httplib::Response& response, int status, const std::string& message) {
+void refuse(OutgoingResponse& response, int status, const std::string& message) {
   respond_text(response, status, message + "\n", kTextType);
 }
 
@@ -88,7 +87,7 @@ struct HttpServer::Http {
   }
 
   void serve(HttpConnection& connection);
-  void route(const IncomingRequest& request, httplib::Response& response) const;
+  void route(const IncomingRequest& request, OutgoingResponse& response) const;
   [[nodiscard]] bool goes_to_console(const IncomingRequest& request) const {
     return calls != nullptr && is_for_console(request);
   }
@@ -103,7 +102,7 @@ struct HttpServer::Http {
   HttpLoop loop;  // The last member, because its threads use the others.
 };
 
-void HttpServer::Http::route(const IncomingRequest& request, httplib::Response& response) const {
+void HttpServer::Http::route(const IncomingRequest& request, OutgoingResponse& response) const {
   const std::string& path = request.path;
   const std::string& host = request.host;
   response.set_header("Cache-Control", "no-store");
@@ -147,7 +146,7 @@ void HttpServer::Http::serve(HttpConnection& connection) {
   if (goes_to_console(connection.request()))
     return ConsoleRequest(connection, {callbacks.console, *calls, limits, loop.has_tls(), is_local})
         .serve();
-  connection.respond([&](httplib::Response& response) { route(connection.request(), response); },
+  connection.respond([&](OutgoingResponse& response) { route(connection.request(), response); },
                      refuse);
 }
 
@@ -170,7 +169,6 @@ Result<void> HttpServer::open() {
                    config_.address, what);
   }
   http_ = std::make_unique<Http>(listening.release(), config_);
-  if (!http_->loop.is_open()) return failure(std::string("admin.http: ") + std::strerror(errno));
   return {};
 }
 

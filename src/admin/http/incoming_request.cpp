@@ -5,10 +5,15 @@
 #include "base/text.hpp"
 #include "outbound/http_message.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace tandemq {
 namespace {
+
+constexpr const char* kNoEncodingAdvice =
+    "Send the body with a Content-Length, not with a Transfer-Encoding.";
+constexpr const char* kOneLengthAdvice = "Send one Content-Length, as a decimal number of bytes.";
 
 void set_error(IncomingRequest& request, int status, std::string text) {
   request.error_status = status;
@@ -37,8 +42,7 @@ void parse_request_field(std::string_view name, std::string_view value, Incoming
     request.sign_on.basic = value.substr(kBasic.size());
   if (is("X-Forwarded-User")) request.sign_on.users.emplace_back(value);
   if (is("X-Forwarded-Groups")) request.sign_on.groups.emplace_back(value);
-  if (is("Transfer-Encoding"))
-    set_error(request, 411, "Send the body with a Content-Length, not with a Transfer-Encoding.");
+  if (is("Transfer-Encoding")) set_error(request, 411, kNoEncodingAdvice);
   if (is("Content-Encoding") && !equals_ignoring_case(value, "identity"))
     set_error(request, 415, "Send the body uncompressed, without a Content-Encoding.");
 }
@@ -82,26 +86,61 @@ bool IncomingRequest::has_foreign_host() const {
 
 IncomingRequest parse_request_head(std::string_view text) {
   IncomingRequest request;
-  const auto head = text.size() <= kRequestHeadMax ? split_request_head(text) : std::nullopt;
-  if (!head || (head->version != "HTTP/1.1" && head->version != "HTTP/1.0")) {
-    set_error(request, 400,
-              fmt::format("This is not a valid HTTP request, or its head is longer than {} bytes, "
-                          "or it took too long.",
-                          kRequestHeadMax));
+  const auto head = split_request_head(text.size() <= kRequestHeadMax ? text : "");
+  std::string_view target = head ? head->target : head.error().target;
+  request.path = take_until(target, '?');  // The path also selects the format of an error.
+  if (!head) {
+    using Cause = BadRequestHead::Cause;
+    const Cause cause = head.error().cause;
+    if (cause == Cause::encoding) set_error(request, 411, kNoEncodingAdvice);
+    if (cause == Cause::length) set_error(request, 400, kOneLengthAdvice);
+    if (cause == Cause::syntax)
+      set_error(
+          request, 400,
+          fmt::format("This is not a valid HTTP request, or its head is longer than {} bytes, "
+                      "or it took too long.",
+                      kRequestHeadMax));
     return request;
   }
   request.method = head->method;
-  request.path = head->target.substr(0, head->target.find('?'));
   bool has_length = false;
   for (const auto& [name, value] : head->fields) {
     parse_request_field(name, value, request);
     if (!equals_ignoring_case(name, "Content-Length")) continue;
     const auto length = parse_number<std::uint64_t>(value);
     if (length) request.content_length = *length;
-    if (std::exchange(has_length, true) || !length)
-      set_error(request, 400, "Send one Content-Length, as a decimal number of bytes.");
+    if (std::exchange(has_length, true) || !length) set_error(request, 400, kOneLengthAdvice);
   }
   return request;
+}
+
+std::size_t RequestReader::room() const {
+  if (request_.error_status != 0) return 0;
+  return (has_head_ ? request_.content_length - request_.body.size() : kRequestHeadMax) -
+         input_.size();
+}
+
+void RequestReader::add(std::string_view bytes) {
+  constexpr std::string_view kEmptyLine = "\r\n\r\n";
+  if (bytes.empty()) return;
+  const std::size_t searched = input_.size() - std::min(input_.size(), kEmptyLine.size());
+  input_ += bytes;
+  if (!has_head_) {
+    const std::size_t end = input_.find(kEmptyLine, searched);
+    if (end == std::string::npos) {
+      if (input_.size() >= kRequestHeadMax || !is_http_text(bytes)) abandon();
+      return;
+    }
+    request_ = parse_request_head(std::string_view(input_).substr(0, end + kEmptyLine.size()));
+    input_ = input_.substr(end + kEmptyLine.size(), request_.content_length);
+    input_.shrink_to_fit();
+    has_head_ = true;
+  }
+  if (input_.size() == request_.content_length) request_.body = std::exchange(input_, {});
+}
+
+void RequestReader::abandon() {
+  if (has_head_ || !input_.empty()) request_ = parse_request_head({});
 }
 
 }  // namespace tandemq

@@ -1,4 +1,4 @@
-// IncomingRequest: the fields of an HTTP request that the admin servers use, and their parser.
+// IncomingRequest: the fields of an HTTP request that the admin servers use, and their reader.
 // Other header fields are ignored, and nothing is decoded: neither the path nor the body.
 // Pure values; any thread.
 #pragma once
@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace tandemq {
@@ -57,5 +58,28 @@ struct IncomingRequest {
 // Parses a request line and its header fields, including the empty line. Any other input, such as
 // an incomplete head, yields a request with an error.
 IncomingRequest parse_request_head(std::string_view text);
+
+// Collects one request from the bytes of a connection, however they are divided.
+class RequestReader {
+ public:
+  // Returns the most bytes that add() takes now, which is 0 for a complete or invalid request.
+  [[nodiscard]] std::size_t room() const;
+  void add(std::string_view bytes);
+  // Returns whether the request can be answered: it is complete or invalid, or lacks only a body of
+  // more than kSmallBodyMax bytes.
+  [[nodiscard]] bool is_ready() const {
+    return room() == 0 || request_.content_length > kSmallBodyMax;
+  }
+  // Returns true, once, if the client waits for "100 Continue" before it sends the body.
+  [[nodiscard]] bool take_expectation() { return std::exchange(request_.expects_continue, false); }
+  // Marks an incomplete request as invalid, unless the client has sent nothing.
+  void abandon();
+  [[nodiscard]] const IncomingRequest& request() const { return request_; }
+
+ private:
+  bool has_head_ = false;
+  std::string input_;  // The head so far, then the body so far.
+  IncomingRequest request_;
+};
 
 }  // namespace tandemq

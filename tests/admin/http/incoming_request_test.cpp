@@ -1,5 +1,8 @@
 #include "admin/http/incoming_request.hpp"
 
+#include <algorithm>
+#include <string>
+
 #include <doctest/doctest.h>
 
 using namespace tandemq;
@@ -40,4 +43,34 @@ TEST_CASE("a malformed, incomplete or overlong head is an error") {
   CHECK(error_status_with("a: " + std::string(kRequestHeadMax, 'x')) == 400);
   for (const char* text : {"", "GET / HTTP/1.1\r\n", "GET /\r\n\r\n", "GET / / HTTP/1.1\r\n\r\n"})
     CHECK(parse_request_head(text).error_status == 400);
+}
+
+TEST_CASE("a request is the same however its bytes are divided, and ends with its body") {
+  const std::string text = "POST /a HTTP/1.1\r\nContent-Length: 6\r\n\r\n\r\n\r\n{}surplus";
+  for (std::size_t step = 1; step <= text.size(); ++step) {
+    RequestReader reader;
+    for (std::size_t at = 0; !reader.is_ready(); at += step)
+      reader.add(text.substr(at, std::min(step, reader.room())));
+    CHECK(reader.request().path == "/a");
+    CHECK(reader.request().body == "\r\n\r\n{}");
+    CHECK(reader.room() == 0);
+  }
+}
+
+TEST_CASE("a request that is abandoned at any byte but the first is invalid") {
+  const std::string text = "POST /a HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}";
+  for (std::size_t size = 0; size < text.size(); ++size) {
+    RequestReader reader;
+    reader.add(text.substr(0, size));
+    CHECK_FALSE(reader.is_ready());
+    reader.abandon();
+    CHECK(reader.request().error_status == (size == 0 ? 0 : 400));
+  }
+}
+
+TEST_CASE("a folded field is refused, and so are chunks beside a length in either order") {
+  for (const char* fields : {"a: b\r\n c", "a:\r\n\tc", "Content-Length: 1, 1"})
+    CHECK(error_status_with(fields) == 400);
+  CHECK(error_status_with("Transfer-Encoding: chunked\r\nContent-Length: 1") == 411);
+  CHECK(error_status_with("Content-Length: 1\r\nTransfer-Encoding: chunked") == 411);
 }
