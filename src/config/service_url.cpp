@@ -36,7 +36,8 @@ Result<ServiceUrl> parse_http_login_url(const std::string& text) {
       return failure(
           "auth.http_url: the URL must not contain spaces, '#', or a user name before '@'");
   const UrlParts url = split_url(text);
-  if (const auto server = url_server(url, kHttpScheme)) return make_service_url(url, *server);
+  const auto server = url_server(url, kHttpScheme);
+  if (server && (!url.path.empty() || url.query.empty())) return make_service_url(url, *server);
   return failure("auth.http_url = '{}': expected http://HOST:PORT/PATH or https://…",
                  without_secrets("auth.http_url", text));
 }

@@ -13,8 +13,9 @@ TEST_CASE("auth.http_url is checked, and its path and usual ports are understood
   CHECK(url->path == "/v1/login?x=1");
   CHECK(parse_http_login_url("http://[::1]:8080")->path == "/");
   CHECK(parse_http_login_url("http://[::1]/a")->port == 80);
-  for (const char* wrong : {"", "auth.example", "ftp://x/", "http://", "http://a b/",
-                            "http://user@host/", "http://host:0/", "http://h/\r\nX: y"})
+  for (const char* wrong :
+       {"", "auth.example", "ftp://x/", "http://", "http://a b/", "http://user@host/",
+        "http://host:0/", "http://host?x", "http://h/\r\nX: y"})
     CHECK_FALSE(parse_http_login_url(wrong));
 }
 

@@ -52,8 +52,8 @@ Result<void> parse_choice(Choice& choice, std::string_view value,
 Result<void> parse_origins(std::vector<std::string>& origins, std::string_view value) {
   for (const std::string_view one : split(value, ',')) {
     const UrlParts url = split_url(one);
-    if (value != "*" && one != "null" &&
-        (url.scheme.empty() || url.authority.empty() || !url.path.empty()))
+    const bool has_slash = !url.path.empty() || url.query.find('/') != std::string_view::npos;
+    if (value != "*" && one != "null" && (url.scheme.empty() || url.authority.empty() || has_slash))
       return failure(
           "'{}', expected SCHEME://HOST or SCHEME://HOST:PORT without a path, separated by ','",
           one);
