@@ -59,12 +59,9 @@ include_flags = $(patsubst -I%,-isystem$(SYSROOT)%,$(sort $(filter -I% -D%,$(she
                   for name in $(1); do $(PKG_CONFIG) --cflags $$name 2> /dev/null || true; done))))
 link_flags = $(shell for name in $(1); do \
                $(PKG_CONFIG) --libs $$name 2> /dev/null || echo -l$${name/#lib}; done)
-# Debian compiles cpp-httplib. Some systems have only its header, which needs zlib to compress.
-HTTPLIB := $(shell $(PKG_CONFIG) --exists cpp-httplib 2> /dev/null && echo cpp-httplib || echo zlib)
-LIBRARIES := libargon2 libcrypt rocksdb libssl libcrypto boost_program_options $(HTTPLIB) \
+LIBRARIES := libargon2 libcrypt rocksdb libssl libcrypto boost_program_options zlib \
              prometheus-cpp-core spdlog fmt sqlite3 libsystemd libxxhash
 OWN_CPPFLAGS := -Isrc -I. -DASIO_STANDALONE -DASIO_SEPARATE_COMPILATION \
-                $(if $(filter zlib,$(HTTPLIB)),-DCPPHTTPLIB_OPENSSL_SUPPORT -DCPPHTTPLIB_ZLIB_SUPPORT) \
                 $(call include_flags,$(LIBRARIES) asio libcurl nlohmann_json)
 SINK_CPPFLAGS = $(call include_flags,libpq rdkafka)
 
@@ -105,14 +102,14 @@ else ifneq ($(and $(filter static,$(LINK)),$(filter release arm64,$(FLAVOUR))),)
   P := $(B:build/release=build/static)
   # libsystemd loads the system's lz4 and zstd, which must not bind to our static copies.
   LIBS := $(patsubst %,-l:lib%.a,argon2 rocksdb boost_program_options sqlite3 xxhash snappy lz4 zstd bz2 \
-              brotlienc brotlidec brotlicommon z) -Wl,--exclude-libs,liblz4.a:libzstd.a \
+              z) -Wl,--exclude-libs,liblz4.a:libzstd.a \
             -lcrypt -lssl -lcrypto -lsystemd
   LINK_FLAGS += -static-libstdc++ -static-libgcc
   ALLOCATOR := -l:libjemalloc_pic.a
   STATIC := $(B)/obj/packaging/compat.o $(P)/libdebian.a
   # Debian ships these only as shared libraries, so we compile them from their source packages.
   COMPILED := $(shell dpkg-query -W -f '$${source:Package}=$${source:Version} ' \
-                libcpp-httplib-dev libfmt-dev libspdlog-dev prometheus-cpp-dev)
+                libfmt-dev libspdlog-dev prometheus-cpp-dev)
 else
   $(error LINK is shared, or static with FLAVOUR=release or ARCH=arm64, not '$(LINK)')
 endif

@@ -44,8 +44,7 @@ check: unit-tests
 RUN_BY := $(if $(filter tsan,$(FLAVOUR)),$(shell setarch -R true 2>/dev/null && echo setarch -R)) \
           $(if $(SYSROOT),qemu-aarch64-static -L $(SYSROOT))
 # The tests run in parallel shards. With ARGS, they run in one process that prints as it goes.
-# ThreadSanitizer also gets one process: it cannot see the guards of cpp-httplib's static variables,
-# and reports a race if the first requests of a process are concurrent.
+# ThreadSanitizer also gets one process.
 unit-tests: $(UNIT_TESTS) $(TOOLS)
 	$(call say,RUN,$<)
 	$(Q)$(WITH_TOOLS) ASAN_OPTIONS=detect_stack_use_after_return=1 UBSAN_OPTIONS=print_stacktrace=1 \

@@ -93,7 +93,7 @@ def test_the_verbose_version_lists_the_libraries_that_the_program_contains(progr
     listed = output(program, "--version", "--verbose")
     symbols = output("nm", "--defined-only", program)
     for name, symbol in [("RocksDB", "rocksdb"), ("SQLite", "sqlite3_open"), ("Asio", "4asio"),
-                         ("cpp-httplib", "httplib"), ("spdlog", "spdlog"), ("xxHash", "XXH"),
+                         ("Boost", "5boost"), ("spdlog", "spdlog"), ("xxHash", "XXH"),
                          ("Argon2", "argon2_ctx"), ("jemalloc", "je_arena_new")]:
         assert (f"  {name} " in listed) == (symbol in symbols), name
     assert "unknown" not in listed
