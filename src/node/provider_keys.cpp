@@ -69,6 +69,7 @@ bool ProviderKeys::record_fetch(Step& step) {
   keys_ = std::move(fetched->keys);
   if (note_ == stored()) return false;
   step.apply(ConfigPut{config_note_key(ConfigNote::provider_keys), note_});
+  step.context.logins.keys_lsn = step.effects.next_lsn;
   log_.info("the token keys of the provider have changed: {} in effect", keys_.size());
   return true;
 }

@@ -272,6 +272,21 @@ void enter_roster(Step& step, const Connection& connection) {
                 step.now);
 }
 
+void send_accepted(Step& step, Connection& connection, const mqtt::Connect& packet) {
+  // The broker chooses the aliases that it sends, so the smaller of both limits applies.
+  const std::uint32_t alias_max =
+      std::min<std::uint32_t>(packet.properties.number(PropertyId::topic_alias_maximum).value_or(0),
+                              connection.limits->compatibility.send_topic_aliases);
+  connection.sends_aliases = alias_max > 0;
+  // The login may depend on a token key that a failover could still lose.
+  if (step.context.logins.keys_lsn > step.effects.released.at(step.context.policy.level) &&
+      !connection.origin->admin)
+    step.wait_for_log();
+  step.send(connection,
+            Accepted{connection.version, static_cast<std::uint16_t>(alias_max), true,
+                     static_cast<std::uint16_t>(send_window(connection)), connection.sink});
+}
+
 }  // namespace
 
 void connect(Step& step, Connection& connection, mqtt::Connect packet) {
@@ -372,14 +387,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
                                       {Due::Kind::keep_alive, number(connection.id), {}});
   watch_login(step, connection);
 
-  // The broker chooses the aliases that it sends, so the smaller of both limits applies.
-  const std::uint32_t alias_max = std::min<std::uint32_t>(
-      packet->properties.number(PropertyId::topic_alias_maximum).value_or(0),
-      connection.limits->compatibility.send_topic_aliases);
-  connection.sends_aliases = alias_max > 0;
-  step.send(connection,
-            Accepted{connection.version, static_cast<std::uint16_t>(alias_max), true,
-                     static_cast<std::uint16_t>(send_window(connection)), connection.sink});
+  send_accepted(step, connection, *packet);
   connack.session_present = present && connection.version != Version::v31;
   if (connection.identified) announce_identity(step, connection, connack.properties);
   step.send_packet(connection, std::move(connack));
