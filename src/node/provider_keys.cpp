@@ -2,7 +2,6 @@
 
 #include "broker/clients/revocation.hpp"
 #include "node/provider_fetch.hpp"
-#include "os/thread_name.hpp"
 #include "outbound/curl_transfer.hpp"
 
 #include <utility>
@@ -10,15 +9,13 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kKeyFetchIntervalMin = 5s;
-constexpr Milliseconds kKeyFetchIntervalMax = 1min;
 constexpr std::string_view kProviderSubject = "provider";
 
 }  // namespace
 
 ProviderKeys::~ProviderKeys() {
-  if (!thread_.joinable() || has_fetched()) return;
-  thread_.detach();
+  if (!fetching_.valid() || has_fetched()) return;
+  worker_.abandon();  // A provider that hangs must not delay a change of role.
   skip_exit_handlers();
 }
 
@@ -40,10 +37,8 @@ std::shared_ptr<const Access> ProviderKeys::access() {
   return std::make_shared<const Access>(std::move(policy));
 }
 
-bool ProviderKeys::has_fetched() {
-  if (!fetching_.valid() || fetching_.wait_for(0s) != std::future_status::ready) return false;
-  thread_.join();
-  return true;
+bool ProviderKeys::has_fetched() const {
+  return fetching_.valid() && fetching_.wait_for(0s) == std::future_status::ready;
 }
 
 void ProviderKeys::load() {
@@ -56,7 +51,7 @@ void ProviderKeys::load() {
 bool ProviderKeys::record_fetch(Step& step) {
   if (!has_fetched()) return false;
   Result<PublishedKeys> fetched = fetching_.get();
-  if (fetch_source_ != source() || !settings_.config.auth.fetches_keys()) return false;
+  if (schedule_.source != source() || !settings_.config.auth.fetches_keys()) return false;
   fault_ = fetched ? fetched->fault : fetched.error().text;
   if (fault_.empty())
     step.context.telemetry.notes.problems.resolve(ProblemKind::token_keys, kProviderSubject);
@@ -64,8 +59,8 @@ bool ProviderKeys::record_fetch(Step& step) {
     fetch_soon();
     return false;
   }
-  step.context.logins.keys_fetched_at = fetch_began_at_;
-  note_ = fetch_source_ + fetched->text;
+  step.context.logins.keys_fetched_at = schedule_.began_at;
+  note_ = schedule_.source + fetched->text;
   keys_ = std::move(fetched->keys);
   if (note_ == stored()) return false;
   step.apply(ConfigPut{config_note_key(ConfigNote::provider_keys), note_});
@@ -91,19 +86,14 @@ void ProviderKeys::poll(Primary& primary, Instant now) {
   if (!fault_.empty())
     step.context.telemetry.notes.problems.record(
         {ProblemKind::token_keys, kProviderSubject, {}, fault_, {}, 0}, now);
-  const bool is_urgent = is_requested_ || step.context.logins.key_missed_at >= fetch_began_at_;
-  const Instant due_at =
-      fetch_began_at_ + (is_urgent ? kKeyFetchIntervalMin : kKeyFetchIntervalMax);
-  if (thread_.joinable() || (now < due_at && fetch_source_ == source())) return;
-  is_requested_ = false;
-  fetch_began_at_ = now;
-  fetch_source_ = source();
-  std::packaged_task<Result<PublishedKeys>()> job([auth = settings_.config.auth] {
-    name_thread("token-keys");
-    return fetch_provider_keys(auth);
-  });
+  if (fetching_.valid() || !schedule_.is_due(source(), step.context.logins.key_missed_at, now))
+    return;
+  schedule_ = {source(), now, false};
+  std::packaged_task<Result<PublishedKeys>()> job(
+      [auth = settings_.config.auth] { return fetch_provider_keys(auth); });
   fetching_ = job.get_future();
-  thread_ = std::thread(std::move(job));
+  if (!worker_.is_started()) worker_.start("token-keys");
+  worker_.post([fetch = std::move(job)]() mutable { fetch(); });
 }
 
 }  // namespace tandemq

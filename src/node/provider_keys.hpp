@@ -1,5 +1,5 @@
 // ProviderKeys keeps the keys of an identity provider in the log and in the broker's Access
-// (docs/guides/jwt.md). Only a primary fetches them. A thread runs each fetch, and validates the
+// (docs/guides/jwt.md). Only a primary fetches them. A worker runs each fetch, and validates the
 // keys. Owned by Node; core thread.
 //
 // ConfigNote::provider_keys holds the line "ISSUER KEYS_URL" and a JWK Set, which is used only
@@ -8,15 +8,16 @@
 #pragma once
 
 #include "access/access.hpp"
+#include "access/key_schedule.hpp"
 #include "core/log.hpp"
 #include "core/primary.hpp"
+#include "os/worker_thread.hpp"
 #include "pair/node_settings.hpp"
 
 #include <future>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <thread>
 
 namespace tandemq {
 
@@ -29,7 +30,7 @@ class ProviderKeys {
   // Returns the Access of the settings, with the provider's keys if they apply.
   [[nodiscard]] std::shared_ptr<const Access> access();
   // Requests a fetch as soon as the rate limit allows one.
-  void fetch_soon() { is_requested_ = true; }
+  void fetch_soon() { schedule_.is_requested = true; }
   // Parses the stored keys if they have changed. A standby calls this to prepare for a takeover.
   void load();
   // Starts a fetch if one is due, applies a finished one, and reports the problem token_keys. Call
@@ -39,8 +40,7 @@ class ProviderKeys {
  private:
   [[nodiscard]] std::string source() const;       // Returns the note's first line for the settings.
   [[nodiscard]] std::string_view stored() const;  // Returns the note, or "".
-  // Returns whether a fetch has finished, and then joins its thread.
-  bool has_fetched();
+  [[nodiscard]] bool has_fetched() const;  // Returns whether the result of a fetch is waiting.
   // Stores the result of a finished fetch. Returns true if the keys have changed.
   bool record_fetch(Step& step);
 
@@ -49,12 +49,10 @@ class ProviderKeys {
   Logger& log_;
   std::string note_;  // The note that keys_ come from.
   JwtKeys keys_;
-  std::string fetch_source_;  // The source() of the last fetch.
-  Instant fetch_began_at_;
+  KeySchedule schedule_;
   std::string fault_;  // The error of the last fetch, or empty.
-  bool is_requested_ = false;
   std::future<Result<PublishedKeys>> fetching_;
-  std::thread thread_;  // The thread of the fetch that is running.
+  WorkerThread worker_;  // Starts with the first fetch.
 };
 
 }  // namespace tandemq

@@ -7,6 +7,7 @@
 
 #include "os/thread_name.hpp"
 
+#include <memory>
 #include <thread>
 #include <utility>
 
@@ -18,20 +19,21 @@ namespace tandemq {
 
 class WorkerThread {
  public:
-  explicit WorkerThread(int concurrency_hint = 1) : io_(concurrency_hint) {}
+  explicit WorkerThread(int concurrency_hint = 1)
+      : io_(std::make_shared<asio::io_context>(concurrency_hint)) {}
   ~WorkerThread() { stop(); }
 
   // Starts the thread and gives it a name of at most 15 bytes. Jobs that were posted earlier run
   // now. Call it only once.
   void start(const char* name) {
-    thread_ = std::thread([this, name] {
+    thread_ = std::thread([loop = io_, name] {
       name_thread(name);
-      io_.run();
+      loop->run();
     });
   }
   template <class Job>
   void post(Job&& job) {
-    asio::post(io_, std::forward<Job>(job));
+    asio::post(*io_, std::forward<Job>(job));
   }
 
   // Lets the thread exit when no job, timer or I/O operation is pending. Does not wait.
@@ -43,18 +45,23 @@ class WorkerThread {
   }
   // Stops the thread, and waits for the running job to end. The queued jobs never run.
   void stop() {
-    io_.stop();
+    io_->stop();
     finish();
   }
+  // Like stop(), but does not wait. The running job must own everything that it uses.
+  void abandon() {
+    io_->stop();
+    if (thread_.joinable()) thread_.detach();
+  }
 
-  // Returns true from start() until stop() or finish().
+  // Returns true from start() until stop(), finish() or abandon().
   [[nodiscard]] bool is_started() const { return thread_.joinable(); }
-  [[nodiscard]] asio::io_context& io() { return io_; }
+  [[nodiscard]] asio::io_context& io() { return *io_; }
   [[nodiscard]] std::thread::native_handle_type native_handle() { return thread_.native_handle(); }
 
  private:
-  asio::io_context io_;
-  asio::executor_work_guard<asio::io_context::executor_type> keep_running_{io_.get_executor()};
+  std::shared_ptr<asio::io_context> io_;  // Shared with the thread, for abandon().
+  asio::executor_work_guard<asio::io_context::executor_type> keep_running_{io_->get_executor()};
   std::thread thread_;
 };
 

@@ -1,6 +1,7 @@
 #include "os/worker_thread.hpp"
 
 #include <array>
+#include <future>
 #include <latch>
 #include <string>
 #include <vector>
@@ -52,4 +53,25 @@ TEST_CASE("a worker thread that was never started drops its jobs") {
     worker.finish();
   }
   CHECK_FALSE(has_run);
+}
+
+TEST_CASE("the running job of an abandoned worker outlives the worker") {
+  std::promise<void> started;
+  std::promise<void> released;
+  std::future<void> has_started = started.get_future();
+  std::packaged_task<bool()> job([sign = std::move(started), go = released.get_future()]() mutable {
+    sign.set_value();
+    go.wait();
+    return true;
+  });
+  std::future<bool> result = job.get_future();
+  {
+    WorkerThread worker;
+    worker.start("abandoned");
+    worker.post([task = std::move(job)]() mutable { task(); });
+    has_started.wait();
+    worker.abandon();
+  }
+  released.set_value();
+  CHECK(result.get());
 }
