@@ -45,7 +45,11 @@ void ProviderKeys::load() {
   if (note_ == stored()) return;
   note_ = stored();
   const std::string text = note_.substr(note_.find('\n') + 1);
-  keys_ = parse_published_keys(text, KeyValidation::passed).value_or(PublishedKeys()).keys;
+  const Result<PublishedKeys> parsed = parse_published_keys(text, KeyValidation::passed);
+  keys_ = parsed ? parsed->keys : JwtKeys();
+  const std::string& fault = parsed ? parsed->fault : parsed.error().text;
+  if (!note_.empty() && !fault.empty())
+    log_.error("the stored key set is unreadable, so tokens need a new fetch: {}", fault);
 }
 
 bool ProviderKeys::record_fetch(Step& step) {
