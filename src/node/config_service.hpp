@@ -143,6 +143,7 @@ class ConfigService {
 
   // ---- The worker; config_service_harm.cpp.
   // Returns a sentence for each kind of harm that the version would do to the stored data.
+  // Fails if the version adds the first password hash that the peer cannot read.
   Result<Lines> count_harm(const View& view, const ConfigProposal& proposal);
   Result<Lines> harm_of_reload(const View& view, const std::vector<LocalCopy>& reviewed);
   // Fails if the version would do harm. With `force`, adds the harm to its lines instead.

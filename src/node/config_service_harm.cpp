@@ -3,7 +3,9 @@
 #include "admin/handlers/ask.hpp"
 #include "net/change_harm.hpp"
 #include "node/config_service.hpp"
+#include "node/node.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace tandemq {
@@ -20,11 +22,29 @@ std::set<std::string> users_losing_queues(const ConfigProposal& proposal) {
   return users;
 }
 
+bool has_newer_hashes(const BuiltConfig& built) {
+  const Policy& policy = built.settings.access->policy();
+  if (policy.passwords && policy.passwords->has_newer_kinds()) return true;
+  return std::ranges::any_of(policy.listeners, [](const ListenerPolicy& own) {
+    return own.passwords && *own.passwords && (*own.passwords)->has_newer_kinds();
+  });
+}
+
 }  // namespace
 
 Result<ConfigService::Lines> ConfigService::count_harm(const View& view,
                                                        const ConfigProposal& proposal) {
   Config before = view.in_force.settings.config;
+  const auto check_peer = [this]() -> Result<void> {
+    PairService* const pair = parts_.node.pair();
+    if (pair == nullptr || !pair->peer_status().peer_is_first_release()) return {};
+    return failure(
+        "The other node runs an earlier version that cannot read bcrypt or mosquitto-go-auth "
+        "hashes, so it could not take over. Upgrade that node first.");
+  };
+  if (!proposal.edits.empty() && has_newer_hashes(proposal.built) &&
+      !has_newer_hashes(view.in_force) && before.follower.of.empty())
+    if (auto able = ask_core(parts_.io, check_peer); !able) return tl::unexpected(able.error());
   // A standby may not have put its newest version into effect yet.
   if (view.history.stamp() != view.in_force.stamp)
     if (const auto newest = build_config(view.in_force.local, view.history, view.in_force))

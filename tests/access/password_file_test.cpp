@@ -218,6 +218,7 @@ TEST_CASE("hashes of bcrypt and mosquitto-go-auth accept only their password") {
     CHECK(decoy.iterations == entry.iterations);
     CHECK_FALSE(verify(decoy, "right").value());
     CHECK(users_of_valid_file(line).at(0).kind == sample.first);
+    CHECK(file.has_newer_kinds());
     CHECK(in_quotes(line) == "'ann:...'");
     CHECK_FALSE(PasswordFile::parse(line.substr(0, line.size() - 1)).has_value());
   }
@@ -230,4 +231,9 @@ TEST_CASE("bcrypt reads 72 bytes of a password, and its cost is limited") {
   CHECK_FALSE(verify(*file.find("ann"), std::string(71, 'x')).value());
   for (const char* const head : {"ann:$2b$03", "ann:$2b$17", "ann:$2b$"})
     CHECK(error_of(head + tail).find("the bcrypt cost is") != std::string::npos);
+}
+
+TEST_CASE("the first release reads Mosquitto's hashes") {
+  for (const std::string& line : {kSha512Line, kPbkdf2Line})
+    CHECK_FALSE(PasswordFile::parse(line).value().has_newer_kinds());
 }

@@ -154,3 +154,13 @@ TEST_CASE("settings that differ from those of the other node are told once; its 
   CHECK(lab.warnings.size() == 1);
   CHECK(lab.about.blocker().text == "port 1883 is in use");
 }
+
+TEST_CASE("a peer of the first release is recognised by each status, also after a downgrade") {
+  Lab lab;
+  CHECK_FALSE(lab.about.peer_is_first_release());
+  for (const bool is_first : {true, false, true}) {
+    if (!is_first) lab.about.on_frame(Report{Report::Kind::networks, ""}, "b", kNow);
+    lab.about.on_frame(Readiness{}, "b", kNow);
+    CHECK(lab.about.peer_is_first_release() == is_first);
+  }
+}
