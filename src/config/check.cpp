@@ -179,6 +179,8 @@ class Checker {
     };
     if (auth.jwt_audience.empty())
       unusable(" needs auth.jwt_audience to exclude the tokens of other applications: set it");
+    if (auth.jwt_issuer.empty())
+      warning(setting + " accepts every issuer that shares these keys: set auth.jwt_issuer");
     const auto server = parse_web_url(url);
     if (!server) unusable(" is not a URL: use https://HOST/PATH");
     if (server && !server->tls && !is_loopback(server->address.host))

@@ -132,6 +132,9 @@ TEST_CASE("the keys of a provider need an audience and a URL") {
     CHECK(report(config).find("needs auth.jwt_audience") != std::string::npos);
     CHECK_FALSE(config.auth.accepts_tokens());
     config.auth.jwt_audience = "broker";
+    CHECK(report(config).ends_with("set auth.jwt_issuer\n") == is_new_setting);
+    CHECK_FALSE(any_error(check_config(config)));
+    config.auth.jwt_issuer = "https://id.example/";
     CHECK(report(config).empty());
     config.auth.*setting = "http://id.example/";
     CHECK(report(config).starts_with("warning: "));
