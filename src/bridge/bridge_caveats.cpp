@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "bridge/bridge_topics.hpp"
+#include "topic/name.hpp"
 
 #include <algorithm>
 
@@ -65,6 +66,14 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
         "payload, so if an echo does not come, an equal message from there can be dropped in its "
         "place. After a failover or a restart here, echoes that were on their way arrive as second "
         "copies.");
+  const auto subscribes_to_queue = [](const BridgeTopic& row) {
+    return row.share.empty() &&
+           ((goes_out(row) && (row.local_prefix + row.filter).starts_with(kQueuePrefix)) ||
+            (comes_in(row) && (row.remote_prefix + row.filter).starts_with(kQueuePrefix)));
+  };
+  if (std::ranges::any_of(rows, subscribes_to_queue))
+    caveats.emplace_back(
+        "Topic lines take $queue/ literally. For a shared subscription, write $share/$queue/.");
   return caveats;
 }
 

@@ -19,7 +19,7 @@ std::string_view protocol_name(mqtt::Version version);  // Returns a name such a
 // Returns whether a message sent by an outgoing topic line can match an incoming one.
 bool has_round_trip_topics(const std::vector<BridgeTopic>& rows);
 
-// Returns one warning per limitation. Each begins with "QoS", "Retained", "Session" or "Echo".
+// Returns a warning per limitation, beginning with "QoS", "Retained", "Session", "Echo" or "Topic".
 std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLimits& site);
 
 }  // namespace tandemq

@@ -100,6 +100,10 @@ SinkProtocol::SinkProtocol(const SinkSettings& settings, std::optional<std::stri
       keep_alive_(kKeepAlive_s),
       received_at_(now),
       pinged_at_(now) {
+  for (const std::string& filter : settings.topics)
+    if (filter.starts_with(kQueuePrefix))
+      warnings_.push_back(fmt::format(
+          "A sink cannot share a subscription, so '{}' matches only topics in $queue/.", filter));
   mqtt::Connect connect;
   connect.version = mqtt::Version::v5;
   connect.clean_start = !settings.persistent;

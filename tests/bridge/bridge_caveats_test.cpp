@@ -28,4 +28,18 @@ TEST_CASE("a caveat is named only if a line of the bridge needs what the other s
   CHECK(subjects() == "Retained ");
 }
 
+TEST_CASE("$queue/ is a caveat on the side where the bridge subscribes") {
+  const auto warns = [](const BridgeTopic& row) {
+    BridgeSettings settings;
+    settings.topics = {row};
+    return !caveats_of(settings, SiteLimits()).empty();
+  };
+  for (const auto way : {BridgeDirection::out, BridgeDirection::in, BridgeDirection::both}) {
+    CHECK(warns({"$queue/a", way, 1, "", ""}));
+    CHECK(warns({"a", way, 1, "$queue/", ""}) == (way != BridgeDirection::in));
+    CHECK(warns({"a", way, 1, "", "$queue/"}) == (way != BridgeDirection::out));
+    CHECK_FALSE(warns({"a", way, 1, "", "", false, "$share/$queue/"}));
+  }
+}
+
 }  // namespace tandemq

@@ -252,3 +252,11 @@ TEST_CASE("a refused position ends the connection, and does not count as stored"
   CHECK(protocol.was_refused());
   CHECK(protocol.end().starts_with("the broker does not store the position"));
 }
+
+TEST_CASE("a sink warns that it takes $queue/ literally") {
+  const SinkSettings settings = settings_of({"a/$queue/b", "$queue/jobs", "$queues"});
+  SinkProtocol protocol(settings, "secret", kStart);
+  const auto warnings = protocol.take_warnings();
+  REQUIRE(warnings.size() == 1);
+  CHECK(warnings.front().find("'$queue/jobs'") != std::string::npos);
+}
