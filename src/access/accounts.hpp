@@ -7,7 +7,7 @@
 // Times are wall times. Plain values; the caller supplies time and randomness. Any thread.
 #pragma once
 
-#include "access/console_role.hpp"
+#include "base/console_role.hpp"
 #include "base/result.hpp"
 
 #include <cstddef>

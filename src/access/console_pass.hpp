@@ -5,7 +5,7 @@
 #pragma once
 
 #include "access/accounts.hpp"
-#include "access/console_role.hpp"
+#include "base/console_role.hpp"
 #include "base/time.hpp"
 
 #include <cstdint>

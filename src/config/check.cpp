@@ -1,5 +1,6 @@
 #include "config/check.hpp"
 
+#include "base/console_role.hpp"
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
@@ -91,8 +92,7 @@ class Checker {
       error("admin.sso_proxy needs admin.sso_secret_file; 'openssl rand -hex 32' makes a secret");
     for (const std::string& rule : config_.admin_sso_groups) {
       std::string_view group = rule;
-      const std::string_view role = take_word(group);
-      const bool is_role = role == "viewer" || role == "operator" || role == "admin";
+      const bool is_role = parse_console_role(take_word(group)).has_value();
       if (!is_role || group.empty() || group.find(',') != group.npos)
         error("admin.sso_group = " + quote(rule) +
               ": expected viewer, operator or admin, and a group without commas");

@@ -4,7 +4,7 @@
 // functions; any thread.
 #pragma once
 
-#include "access/console_role.hpp"
+#include "base/console_role.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
 

@@ -2,8 +2,8 @@
 // callbacks run concurrently on the threads of the HTTP server.
 #pragma once
 
-#include "access/console_role.hpp"
 #include "admin/http/incoming_request.hpp"
+#include "base/console_role.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 
