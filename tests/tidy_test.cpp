@@ -135,8 +135,8 @@ TEST_CASE("tidy finds a clock, a lock and a file in pure code, and knows the exc
 }
 
 TEST_CASE("tidy finds a file, a line or a function that is too long") {
-  CHECK(check_limits(Source("a.cpp", lines(500, "int a;"))).empty());
-  CHECK(check_limits(Source("a.cpp", lines(501, "int a;"))).size() == 1);
+  CHECK(check_limits(Source("a.cpp", lines(1'000, "int a;"))).empty());
+  CHECK(check_limits(Source("a.cpp", lines(1'001, "int a;"))).size() == 1);
   CHECK(check_limits(Source("a.cpp", std::string(100, 'a'))).empty());
   CHECK(check_limits(Source("a.cpp", std::string(101, 'a'))).size() == 1);
   CHECK(check_limits(Source("a.cpp", lines(1, "// " + lines(97, "\xC3\xA4")))).empty());

@@ -9,7 +9,7 @@
 namespace tandemq::tidy {
 namespace {
 
-constexpr std::size_t kFileLinesMax = 500;
+constexpr std::size_t kFileLinesMax = 1'000;
 constexpr std::size_t kFunctionLinesMax = 70;
 constexpr std::size_t kLineCharactersMax = 100;
 

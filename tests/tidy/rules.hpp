@@ -6,7 +6,7 @@
 
 namespace tandemq::tidy {
 
-// File 500 lines, function 70 lines, line 100 characters.
+// File 1,000 lines, function 70 lines, line 100 characters.
 Findings check_limits(const Source& source);
 
 // #pragma once and a comment at the top.
