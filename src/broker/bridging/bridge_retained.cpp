@@ -2,6 +2,15 @@
 
 namespace tandemq {
 
+void raise_bridge_qos(Step& step, Target& target, bool retain) {
+  const BridgeSet* const bridge = step.state.bridge_of(*target.session);
+  if (bridge == nullptr || (!bridge->queue_qos0 && !retain) || step.context.backpressure.disk_low)
+    return;
+  target.qos = 1;
+  target.supersedes = !bridge->queue_qos0;
+  step.context.routing.qos_raised = true;
+}
+
 void supersede_retained(Step& step, const Session& bridge, const Message& message) {
   constexpr std::size_t kTopicsMax = 100'000;
   constexpr std::size_t kTopicBytesMax = 256;

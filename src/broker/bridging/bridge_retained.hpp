@@ -7,6 +7,10 @@
 
 namespace tandemq {
 
+// Raises the QoS of a bridge's target from 0 to 1: for retained messages, and with queue.qos0 for
+// all, so that the bridge's window also paces the backlog. Does nothing while the disk is full,
+// because the message would be refused and local clients would not get it either.
+void raise_bridge_qos(Step& step, Target& target, bool retain);
 // Removes the earlier retained message of this topic from the queue of a disconnected bridge. Call
 // it before `message` is assigned to the bridge. The index is bounded and only in memory, so some
 // earlier messages are still sent.

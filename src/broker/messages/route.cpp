@@ -19,18 +19,6 @@
 namespace tandemq {
 namespace {
 
-// Raises QoS 0 to 1 for a bridge: for retained messages (broker/bridging/bridge_retained.hpp), and
-// with queue.qos0 for all, so that its window also paces the backlog. It does not while the disk is
-// full, because the message would be refused and local clients would not get it either.
-void raise_qos(Step& step, Target& target, bool retain) {
-  const BridgeSet* const bridge = step.state.bridge_of(*target.session);
-  if (bridge == nullptr || (!bridge->queue_qos0 && !retain) || step.context.backpressure.disk_low)
-    return;
-  target.qos = 1;
-  target.supersedes = !bridge->queue_qos0;
-  step.context.routing.qos_raised = true;
-}
-
 // QoS 0 is queued for an absent client only if mqtt.queue_qos0 is set.
 bool must_store(const BrokerContext& context, const Target& target) {
   return target.session->persistent && (target.qos > 0 || context.policy.config.mqtt.queue_qos0);
@@ -91,13 +79,12 @@ bool reaches_any(BrokerContext& context) {
                      [](const Target& target) { return !target.full; });
 }
 
-void meter_message(Step& step, const Publication& publication, std::size_t receivers) {
+void meter_message(Step& step, const Connection* sender, const Message& message,
+                   std::size_t receivers) {
   TopicMeter& meter = step.context.telemetry.topic_meter;
-  const Message& message = *publication.message;
   meter.add({message.topic, message.payload, message.payload.size(), receivers}, step.now);
   for (TopicTap* const tap : meter.taps()) {
     if (!tap->wants(message.topic)) continue;
-    const Connection* const sender = publication.sender;
     tap->put(message, message.payload.size(), sender ? sender->client_id : message.client_id(), 1,
              step.now);
   }
@@ -105,8 +92,10 @@ void meter_message(Step& step, const Publication& publication, std::size_t recei
 
 }  // namespace
 
-// Takes one message through the stages of routing. Each stage visits all targets. If the message is
-// a broadcast, a stage stops when the time slice is over, and the next run() resumes there.
+// Takes one message through the stages of routing: match, authorise, check sizes, make room, store
+// and deliver. If the message is a broadcast, a stage returns false when the time slice is over,
+// and the next run() resumes there. Bridges, Sparkplug and diagnostics see the message in
+// on_targets_known(), on_stored() and on_delivered().
 class MessageRouter {
  public:
   MessageRouter(Step& step, Publication& publication, bool is_broadcast)
@@ -124,43 +113,35 @@ class MessageRouter {
   // message, unless the publication has a route.
   Routed run() {
     switch (stage_) {
-      case Stage::choose:
-        if (!choose_targets()) break;
-        stage_ = Stage::admit;
+      case Stage::match:
+        if (!match()) return pause_at(Stage::match);
         [[fallthrough]];
-      case Stage::admit:
-        if (publication_.route == nullptr && !visit(targets_, &MessageRouter::admit)) break;
-        split();
-        stage_ = Stage::measure;
+      case Stage::authorise:
+        if (!authorise()) return pause_at(Stage::authorise);
         [[fallthrough]];
-      case Stage::measure:
-        if (!visit(targets_, &MessageRouter::measure)) break;
-        settle_targets();
-        // Before make_room(), which may drop messages. A will was accepted earlier.
-        if (context_.backpressure.disk_low && !taken_.is_will() &&
-            needs_log(step_, taken_, retains_))
-          return Routed::disk_full;
-        stage_ = Stage::make_room;
+      case Stage::check_sizes:
+        if (!check_sizes()) return pause_at(Stage::check_sizes);
+        on_targets_known();
+        if (lacks_disk_space()) return Routed::disk_full;  // Before making room drops messages.
         [[fallthrough]];
       case Stage::make_room:
-        if (!is_only_forwarded(context_, taken_) && !visit(targets_, &MessageRouter::mark_full))
-          break;
+        if (!make_room_in_queues()) return pause_at(Stage::make_room);
         if (is_refused()) return Routed::queue_full;
-        stage_ = Stage::drop;
         [[fallthrough]];
-      case Stage::drop:
-        if (!visit(excluded_, &MessageRouter::record_drop)) break;
+      case Stage::store:
+        if (!record_drops()) return pause_at(Stage::store);
         store();
-        stage_ = Stage::assign;
+        on_stored();
         [[fallthrough]];
-      case Stage::assign:
-        if (visit(targets_, &MessageRouter::assign_target)) return finish();
+      case Stage::deliver:
+        if (!visit(targets_, &MessageRouter::deliver_to)) return pause_at(Stage::deliver);
+        on_delivered();
     }
-    return Routed::broadcast;
+    return full_ ? Routed::partly_dropped : matched_ ? Routed::delivered : Routed::no_subscribers;
   }
 
  private:
-  enum class Stage : std::uint8_t { choose, admit, measure, make_room, drop, assign };
+  enum class Stage : std::uint8_t { match, authorise, check_sizes, make_room, store, deliver };
 
   // A receiver that must not get the message. Its drop is recorded once the message is accepted,
   // because one that waits for room is routed again.
@@ -170,19 +151,36 @@ class MessageRouter {
     bool audited = false;
   };
 
-  // Returns false if the time slice has ended before the last item.
+  Routed pause_at(Stage stage) {
+    stage_ = stage;
+    return Routed::broadcast;
+  }
+
+  // Calls `action`, which must not add or remove items, for each remaining item. Returns false if
+  // the time slice has ended first.
   template <class Item, class Method>
   [[gnu::always_inline]] bool visit(std::vector<Item>& items, Method action) {
-    while (next_ < items.size()) {
-      (this->*action)(items[next_++]);
-      if (is_broadcast_ && context_.ongoing.slice_is_over()) return false;
+    for (auto item = items.begin() + std::exchange(next_, 0); item != items.end(); ++item) {
+      (this->*action)(*item);
+      if (is_broadcast_ && context_.ongoing.slice_is_over()) {
+        next_ = item - items.begin() + 1;
+        return false;
+      }
     }
-    next_ = 0;
     return true;
   }
 
-  // Returns false if the time slice has ended first.
-  bool choose_targets() {
+  void exclude(Target& target, DropReason reason, bool audited = false) {
+    excluded_.push_back({std::exchange(target.session, nullptr), reason, audited});
+  }
+  void remove_excluded() {
+    if (excluded_.empty()) return;
+    std::erase_if(targets_, [](const Target& target) { return target.session == nullptr; });
+  }
+
+  // ---- The stages, in their order.
+
+  bool match() {
     if (publication_.route != nullptr) {
       use_route_targets(step_, *publication_.route);
       return true;
@@ -193,21 +191,22 @@ class MessageRouter {
     choose_group_members(step_, taken_, publication_.sender);
     return true;
   }
-  void choose(const Subscription& match) { choose_subscriber(step_, publication_, match); }
+  void choose(const Subscription& found) { choose_subscriber(step_, publication_, found); }
 
-  void exclude(Target& target, DropReason reason, bool audited = false) {
-    excluded_.push_back({std::exchange(target.session, nullptr), reason, audited});
+  [[gnu::always_inline]] bool authorise() {
+    if (publication_.route == nullptr) {  // The receivers of a FastRoute are already authorised.
+      if (!visit(targets_, &MessageRouter::admit)) return false;
+      remove_excluded();
+      if (context_.routing.matches.direct.size() > 1) split_by_identifier(step_, taken_);
+    }
+    matched_ = !targets_.empty();
+    return true;
   }
-  void remove_excluded() {
-    if (excluded_.empty()) return;
-    std::erase_if(targets_, [](const Target& target) { return target.session == nullptr; });
-  }
-
   // Finds the session and its connection, and applies the access rules.
   void admit(Target& target) {
     target.session = step_.state.session(target.session_id);
     target.connection = context_.clients.connections.of(target.session_id);
-    if (target.session->bridge && target.qos == 0) raise_qos(step_, target, taken_.retain);
+    if (target.session->bridge && target.qos == 0) raise_bridge_qos(step_, target, taken_.retain);
     if (!context_.has_rules()) return;
     narrow(step_, publication_, target);
     if (target.denied ||
@@ -216,15 +215,11 @@ class MessageRouter {
       exclude(target, DropReason::not_authorized, !target.denied);
   }
 
-  void split() {
+  [[gnu::always_inline]] bool check_sizes() {
+    if (!visit(targets_, &MessageRouter::measure)) return false;
     remove_excluded();
-    matched_ = !targets_.empty();
-    if (publication_.route != nullptr) return;
-    if (publication_.publisher != SessionId::none)
-      context_.telemetry.unmatched.note(taken_.topic, matched_);
-    if (context_.routing.matches.direct.size() > 1) split_by_identifier(step_, taken_);
+    return true;
   }
-
   // Excludes a target whose Maximum Packet Size is too small [MQTT-3.1.2-24]. This happens before
   // the message has an id, because the log must not hold it for that target.
   void measure(Target& target) {
@@ -234,19 +229,15 @@ class MessageRouter {
       exclude(target, DropReason::packet_too_large);
   }
 
-  void settle_targets() {
-    remove_excluded();
-    if (publication_.ring_entry != nullptr)
-      for (const Session* bridge : withhold_from_rings(step_, taken_, *publication_.ring_entry))
-        excluded_.push_back({bridge, DropReason::bridge_loop});
-    if (publication_.busy_publisher != nullptr)
-      grant_route(
-          step_, *publication_.busy_publisher, taken_,
-          excluded_.empty() && !is_sparkplug_event(taken_.topic) &&
-              (taken_.qos != mqtt::QoS::at_most_once || is_only_forwarded(context_, taken_)));
-    retains_ = taken_.retain && !is_outdated(step_, taken_, publication_.publisher);
+  // A will is never refused, because it was accepted with its CONNECT.
+  [[gnu::always_inline]] bool lacks_disk_space() {
+    return context_.backpressure.disk_low && !taken_.is_will() &&
+           needs_log(step_, taken_, retains_);
   }
 
+  [[gnu::always_inline]] bool make_room_in_queues() {
+    return is_only_forwarded(context_, taken_) || visit(targets_, &MessageRouter::mark_full);
+  }
   // Makes room in a full queue, and marks the target if there is none.
   void mark_full(Target& target) {
     if (!takes_queue_room(context_, target)) return;
@@ -266,6 +257,9 @@ class MessageRouter {
            (full_policy() == QueueFull::reject || full_policy() == QueueFull::block);
   }
 
+  [[gnu::always_inline]] bool record_drops() {
+    return excluded_.empty() || visit(excluded_, &MessageRouter::record_drop);
+  }
   void record_drop(Excluded& one) {
     constexpr std::size_t kDenialsMax = 16;  // More would only evict each other from `problems`.
     if (!message_) message_ = std::make_shared<Message>(taken_);  // `taken_` gets its id later.
@@ -276,21 +270,15 @@ class MessageRouter {
   }
 
   void store() {
-    if (context_.telemetry.topic_meter.active(step_.now))
-      meter_message(step_, publication_, targets_.size());
     if (needs_log(step_, taken_, retains_)) taken_.id = step_.state.next_message_id();
     if (retains_) outdate_retained(step_, taken_);
     is_new_value_ = retains_ && !taken_.is_will() && !is_echo(step_, publication_);
     message_ = std::move(publication_.message);
     if (taken_.id != MessageId::none) step_.apply(MessageStored{message_});
     if (retains_) keep_retained(step_, taken_);
-    if (publication_.site_digest && (taken_.retain || reaches_any(context_)))
-      remember_site_message(step_, *publication_.site_digest, taken_, publication_.publisher);
-    if (!context_.sites.own.empty()) note_departure(step_, taken_, publication_.publisher);
-    step_.begin_routing(taken_, publication_.publisher, publication_.packet_id, publication_.dup);
   }
 
-  void assign_target(Target& target) {
+  void deliver_to(Target& target) {
     if (target.full) return step_.drop(DropReason::queue_full, target.session->client_id, message_);
     if (target.supersedes) supersede_retained(step_, *target.session, taken_);
     // [MQTT-3.3.1-12] without Retain As Published the flag is cleared.
@@ -300,12 +288,41 @@ class MessageRouter {
             std::move(target.subscription_ids)});
   }
 
-  Routed finish() {
+  // ---- The points at which bridges, Sparkplug and diagnostics take part.
+
+  // The message may still be refused, and then be routed again.
+  [[gnu::always_inline]] void on_targets_known() {
+    if (publication_.route == nullptr && publication_.publisher != SessionId::none)
+      context_.telemetry.unmatched.note(taken_.topic, matched_);
+    if (publication_.ring_entry != nullptr) exclude_rings();
+    if (publication_.busy_publisher != nullptr)
+      grant_route(step_, *publication_.busy_publisher, taken_, allows_fast_route());
+    retains_ = taken_.retain && !is_outdated(step_, taken_, publication_.publisher);
+  }
+  void exclude_rings() {
+    for (const Session* bridge : withhold_from_rings(step_, taken_, *publication_.ring_entry))
+      excluded_.push_back({bridge, DropReason::bridge_loop});
+  }
+  [[nodiscard]] bool allows_fast_route() const {
+    return excluded_.empty() && !is_sparkplug_event(taken_.topic) &&
+           (taken_.qos != mqtt::QoS::at_most_once || is_only_forwarded(context_, taken_));
+  }
+
+  [[gnu::always_inline]] void on_stored() {
+    if (context_.telemetry.topic_meter.active(step_.now))
+      meter_message(step_, publication_.sender, taken_, targets_.size());
+    if (publication_.site_digest && (taken_.retain || reaches_any(context_)))
+      remember_site_message(step_, *publication_.site_digest, taken_, publication_.publisher);
+    if (!context_.sites.own.empty()) note_departure(step_, taken_, publication_.publisher);
+    step_.begin_routing(taken_, publication_.publisher, publication_.packet_id, publication_.dup);
+  }
+
+  // These calls come last, because they may route further messages, which replaces the targets.
+  void on_delivered() {
     step_.end_routing();
     if (is_new_value_) drop_waiting_retained(step_, taken_.topic);
     if (may_be_sparkplug(taken_.topic) && !publication_.is_repeated_death)
       note_sparkplug_message(step_, publication_.sender, taken_);
-    return full_ ? Routed::partly_dropped : matched_ ? Routed::delivered : Routed::no_subscribers;
   }
 
   Step& step_;
@@ -314,11 +331,11 @@ class MessageRouter {
   Message& taken_;
   std::vector<Target>& targets_;
   std::vector<Excluded> excluded_;
-  MessageRef message_;    // A copy for the drops, and from store() on the message itself.
-  std::size_t next_ = 0;  // The item at which the stage resumes.
+  MessageRef message_;       // A copy for the drops, and from store() on the message itself.
+  std::ptrdiff_t next_ = 0;  // The item at which the stage resumes.
   std::size_t removals_ = kRemovedMax;
   std::size_t denials_ = 0;
-  Stage stage_ = Stage::choose;
+  Stage stage_ = Stage::match;
   const bool is_broadcast_;
   bool matched_ = false;
   bool retains_ = false;
