@@ -2,6 +2,7 @@
 
 #include "base/checksum.hpp"
 #include "session/rows.hpp"
+#include "store/read_failure.hpp"
 #include "tests/recovery/history.hpp"
 #include "tests/store/memory_store.hpp"
 #include "tests/store/samples.hpp"
@@ -262,6 +263,15 @@ TEST_CASE("a log that does not continue from the tables is damage") {
     CHECK(Recovered(sample.store).report ==
           "the log: it begins with record 7, but the tables end with record 3\n");
   }
+}
+
+TEST_CASE("a read that fails for lack of resources does not advise a repair") {
+  Recovery recovery;
+  recovery.damage.push_back(
+      {"the tables", std::string("Too many open files") + kRepairAdvice, "", Error::Cause::system});
+  const Result<void> repairable = check_repairable(recovery);
+  REQUIRE_FALSE(repairable.has_value());
+  CHECK(repairable.error().text == "the tables: Too many open files");
 }
 
 TEST_CASE("a record of another format is distinguished from damage") {
