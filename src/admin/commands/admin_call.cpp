@@ -8,10 +8,9 @@ constexpr std::string_view kConsoleAuthorEnd = ", console";
 }  // namespace
 
 void note_response(AdminCall& call, const Json& response) {
-  const bool is_plain = call.command == "retained delete" || call.command == "bridge remove";
-  const char* const key = is_plain                        ? "deleted"
-                          : call.command == "queue purge" ? "purged"
-                                                          : "deleted_messages";
+  const Command* const command = find_command(call.command);
+  if (command == nullptr) return;
+  const char* const key = command->deleted_key;
   if (const auto count = response.find(key); count != response.end() && count->is_number())
     call.deleted_messages = count->get<std::uint64_t>();
 }

@@ -151,7 +151,8 @@ constexpr Command kBridgeCommands[] = {
                     "are queued, unless --force is given.",
      .effect = Effect::configures,
      .arguments = {kBridgeName, flag("force", "Also delete queued messages."), kIfVersion, kAuthor},
-     .columns = kBridgeDone},
+     .columns = kBridgeDone,
+     .deleted_key = "deleted"},
 
     {.name = "bridge rename-site",
      .group = Group::bridges,

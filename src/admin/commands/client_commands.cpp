@@ -256,7 +256,8 @@ constexpr Command kClientCommands[] = {
      .description = "Deletes the retained messages that match a topic filter.",
      .effect = Effect::changes,
      .arguments = {word("filter", "A topic filter."), kDryRun, kAcceptHarm},
-     .columns = {{"deleted", "deleted", Show::count}, kWouldDelete}},
+     .columns = {{"deleted", "deleted", Show::count}, kWouldDelete},
+     .deleted_key = "deleted"},
 
     {.name = "queue list",
      .group = Group::connections,
@@ -315,7 +316,8 @@ constexpr Command kClientCommands[] = {
          "Deletes a client's queued messages. They count as dropped. In-flight messages are kept.",
      .effect = Effect::changes,
      .arguments = {kClient, kDryRun, kAcceptHarm},
-     .columns = {{"purged", "purged", Show::count}, kWouldDelete}},
+     .columns = {{"purged", "purged", Show::count}, kWouldDelete},
+     .deleted_key = "purged"},
 
     {.name = "publish",
      .group = Group::messages,

@@ -117,6 +117,8 @@ struct Command {
   // Only the entries of the table keep these lists alive: do not build a Command elsewhere.
   std::initializer_list<CommandArgument> arguments{};
   std::initializer_list<CommandColumn> columns{};
+  // The JSON key under which the response counts deleted messages, for the timeline.
+  const char* deleted_key = "deleted_messages";
 };
 
 // Returns all commands in the order of the table, but with the internal ones last.
