@@ -36,11 +36,6 @@ Committer::Committer(Store& store, const Config& config, Callbacks callbacks)
       appended_(store.last_lsn()),
       flushed_(appended_),
       work_(SIZE_MAX, [this] { wake_.release(); }),
-      tables_(store, timings_.table_write,
-              [this] {
-                work_.put(Trim{});
-                callbacks_.tables_written();
-              }),
       writer_([this] {
         name_thread("log-writer");
         run();
@@ -48,7 +43,9 @@ Committer::Committer(Store& store, const Config& config, Callbacks callbacks)
       syncer_([this] {
         name_thread("log-sync");
         run_syncer();
-      }) {}
+      }) {
+  tables_.start("tables");
+}
 
 Committer::~Committer() {
   stop();
@@ -60,6 +57,22 @@ void Committer::append(Record&& record, bool flush) {
   work_.put(std::move(record));
 }
 
+void Committer::write_tables(TableChanges&& changes) {
+  tables_.post([this, round = std::move(changes)] {
+    const DiskOperation::Scope watched(timings_.table_write);
+    store_.write_tables(round);
+    work_.put(Trim{});
+    callbacks_.tables_written();
+  });
+}
+
+void Committer::reclaim() {
+  tables_.post([this] {
+    const DiskOperation::Scope watched(timings_.table_write);
+    store_.reclaim();
+  });
+}
+
 void Committer::set_flush(bool each_batch) {
   if (flushes_ == each_batch) return;
   flushes_ = each_batch;
@@ -68,7 +81,7 @@ void Committer::set_flush(bool each_batch) {
 
 void Committer::stop() {
   if (!writer_.joinable()) return;
-  tables_.stop();
+  tables_.finish();
   work_.put(Stop{});
   writer_.join();
   {

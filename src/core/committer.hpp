@@ -8,9 +8,11 @@
 #include "base/mailbox.hpp"
 #include "base/time.hpp"
 #include "core/commit_timings.hpp"
-#include "core/table_writer.hpp"
+#include "core/disk_operation.hpp"
 #include "journal/record.hpp"
 #include "os/semaphore.hpp"
+#include "os/worker_thread.hpp"
+#include "session/tables.hpp"
 #include "store/store.hpp"
 
 #include <atomic>
@@ -56,13 +58,13 @@ class Committer {
   // from now on, as set_flush() does.
   void append(Record&& record, bool flush);
   // Queues changes for writing to the tables. The log must be committed up to their position.
-  void write_tables(TableChanges&& changes) { tables_.write(std::move(changes)); }
+  void write_tables(TableChanges&& changes);
   // Sets whether each batch is synced at once, because something waits for the disk. Otherwise a
   // batch is synced within 100 ms with a peer, within a second with store.sync = commit, or at the
   // interval in store.sync.
   void set_flush(bool each_batch);
   // Asks the store to free disk space, in the background.
-  void reclaim() { tables_.reclaim(); }
+  void reclaim();
   // Writes and syncs the pending records, and ends the threads.
   void stop();
 
@@ -108,7 +110,7 @@ class Committer {
   // A plain semaphore wakes the writer faster than an Asio event loop would.
   Semaphore wake_;
   Mailbox<Work> work_;
-  TableWriter tables_;
+  WorkerThread tables_;  // Writes the store's tables, so that no commit waits for them.
   std::thread writer_;
   std::thread syncer_;
 };
