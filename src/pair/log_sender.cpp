@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "broker/telemetry/roster.hpp"
+#include "os/thread_name.hpp"
 #include "pair/lost_tail.hpp"
 #include "pair/pair_service.hpp"
 
@@ -30,11 +31,8 @@ LogSender::LogSender(const NodeParts& node, failover::PairController& controller
       logins_(shared_state.logins),
       notes_(shared_state.notes),
       log_(node.log),
-      reader_(*node.data.store, [this](FeedResponse response) {
-        const auto shared = std::make_shared<FeedResponse>(std::move(response));
-        node_.runner.post(
-            [this, shared](Primary&, Instant now) { feed_.on_response(std::move(*shared), now); });
-      }) {}
+      source_(*node.data.store),
+      reader_(1, [] { name_thread("feed-reader"); }) {}
 
 LogSender::~LogSender() {
   drop_link();
@@ -110,7 +108,7 @@ void LogSender::replicate(Instant now) {
   clients_.send_changes(link_.get());
   share_logins();
   share_notes(now);
-  for (FeedRequest& request : feed_.take_requests()) reader_.read(std::move(request));
+  for (FeedRequest& request : feed_.take_requests()) start_read(std::move(request));
   for (const std::string& alarm : feed_.take_alarms()) log_->error("replication: {}", alarm);
   if (const auto reason = feed_.take_hang_up()) {
     log_->warn("replication: the link to the standby {} is closed: {}", peer_, *reason);
@@ -197,6 +195,17 @@ void LogSender::query_peer(const PeerConnector::Link& link, Hello&& hello) {
   handlers.closed = [this](const std::string&, bool) { query_link_.reset(); };
   query_link_->set_handlers(std::move(handlers));
   query_link_->send(std::move(hello));
+}
+
+void LogSender::start_read(FeedRequest request) {
+  const auto job = [this, request = std::move(request)] {
+    auto response = source_.read(request);
+    if (!response) return;
+    const auto shared = std::make_shared<FeedResponse>(std::move(*response));
+    node_.runner.post(
+        [this, shared](Primary&, Instant now) { feed_.on_response(std::move(*shared), now); });
+  };
+  if (!reader_.run(job)) job();  // No thread can be started, so the core thread has to wait.
 }
 
 }  // namespace tandemq

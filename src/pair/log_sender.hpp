@@ -1,5 +1,5 @@
 // LogSender: performs the I/O for the primary's Feed, which makes all the decisions. It sends the
-// Feed's frames to the standby, passes its read requests to the FeedReader, and has its quorum
+// Feed's frames to the standby, runs its read requests on a worker thread, and has its quorum
 // changes recorded in node.state.
 // Owned by PairLinks; core thread, while this node is the primary.
 #pragma once
@@ -9,10 +9,11 @@
 #include "core/log.hpp"
 #include "failover/pair_controller.hpp"
 #include "net/client_registry.hpp"
-#include "pair/feed_reader.hpp"
+#include "os/worker_pool.hpp"
 #include "pair/node_parts.hpp"
 #include "pair/peer_connector.hpp"
 #include "replication/feed.hpp"
+#include "replication/feed_source.hpp"
 
 #include <memory>
 #include <string>
@@ -51,6 +52,9 @@ class LogSender {
  private:
   void drop_link();
   void apply_quorum_change(Instant now);
+  // Reads log records or snapshot rows on the worker thread, so that the core thread does not wait
+  // for the disk, and posts them to the Feed.
+  void start_read(FeedRequest request);
   void poll_later();
   void report_superseded(const std::string& reason);  // Only the first call has an effect.
   void send(std::vector<Frame>&& frames);
@@ -77,7 +81,10 @@ class LogSender {
   Switchover::Phase switchover_phase_{};  // The phase at the last replicate().
   bool superseded_reported_ = false;
   std::string last_error_;  // The last logged error of a quorum change.
-  FeedReader reader_;
+  FeedSource source_;       // Only the jobs of start_read() use it.
+  // Its thread exists only while a standby catches up. Declared last, because that thread uses the
+  // members above.
+  WorkerPool reader_;
 };
 
 }  // namespace tandemq
