@@ -3,6 +3,7 @@
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
+#include "broker/clients/removed_users.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/resent_pubrels.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
@@ -24,6 +25,7 @@ constexpr std::size_t kQueuesMax = 100;  // The most full queues per poll.
 constexpr std::size_t kBlockedMax = 50;  // The most blocked publishers per poll.
 constexpr std::size_t kSessionsMax = 1'000;
 constexpr std::size_t kWatchedSessionsMax = 1'000;
+constexpr std::size_t kOrphanPage = 1'000;                          // Sessions per poll.
 constexpr std::size_t kObservationCost = 20 * SearchBudget::kItem;  // One Problems::record().
 
 std::string_view loss_of(const QueueReport& report) {
@@ -231,6 +233,15 @@ std::size_t note_near_misses(Problems& problems, const Session& session,
   return budget.spent();
 }
 
+// The password files also reveal removals that the log does not know, as after an import.
+bool is_orphan(const BrokerContext& context, const Session* session) {
+  if (session == nullptr || session->connected() || session->user_name.empty() ||
+      session->outgoing.size() == 0)
+    return false;
+  return needs_listed_user(context.policy) ? !context.policy.access->lists_user(session->user_name)
+                                           : has_outlived_user(context, *session);
+}
+
 }  // namespace
 
 std::string_view blocked_topic(const Connection& connection) {
@@ -277,7 +288,7 @@ std::size_t ProblemWatch::poll(BrokerContext& context, Instant now) {
   check_unacknowledged(context, now);
   check_device_certificates(context, now);
   work += check_near_misses(context, now);
-  orphans_.poll(context, now);
+  check_orphans(context, now);
   sinks_.poll(context, now);
   sparkplug_.poll(context, now);
   resolve_queue_problems(context, now);
@@ -438,6 +449,27 @@ std::size_t ProblemWatch::check_near_misses(BrokerContext& context, Instant now)
   }
   if (topic_session_ >= end) topics_.clear();
   return budget.spent();
+}
+
+void ProblemWatch::check_orphans(BrokerContext& context, Instant now) {
+  constexpr ProblemKind kind = ProblemKind::orphaned_session;
+  Problems& problems = context.telemetry.notes.problems;
+  const std::vector<Problem> reported = problems.open(kind);
+  for (const Problem& problem : reported)
+    if (problem.subject.size() < Problems::kTextMax &&
+        !is_orphan(context, context.state.find_session(problem.subject)))
+      problems.resolve(kind, problem.subject);
+  if (next_orphan_ >= context.state.session_slots()) next_orphan_ = 0;
+  const std::size_t end = std::min(next_orphan_ + kOrphanPage, context.state.session_slots());
+  for (std::size_t rows = reported.size(); next_orphan_ < end; ++next_orphan_) {
+    const Session* const session = context.state.session(static_cast<SessionId>(next_orphan_));
+    if (!is_orphan(context, session)) continue;
+    // Further rows would push out open ones, which would then be logged again and again.
+    if (!problems.is_open(kind, Problems::cut(session->client_id)) && ++rows > Problems::kRowsMax)
+      continue;
+    const std::string count = std::to_string(session->outgoing.size());
+    problems.record({kind, session->client_id, {}, count, session->user_name, 0}, now);
+  }
 }
 
 }  // namespace tandemq

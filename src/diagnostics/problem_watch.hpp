@@ -8,7 +8,6 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/context.hpp"
-#include "diagnostics/orphan_watch.hpp"
 #include "diagnostics/sink_watch.hpp"
 #include "diagnostics/sparkplug_report.hpp"
 
@@ -57,6 +56,8 @@ class ProblemWatch {
   std::size_t check_drops(BrokerContext& context, BlockedPublishers& blocked, Instant now);
   void check_unacknowledged(BrokerContext& context, Instant now);
   void check_device_certificates(BrokerContext& context, Instant now);
+  // Reports the sessions that queue messages for a user who no longer exists, a page at a time.
+  void check_orphans(BrokerContext& context, Instant now);
   std::size_t check_near_misses(BrokerContext& context, Instant now);
 
   struct OldestInflight {
@@ -68,7 +69,7 @@ class ProblemWatch {
   std::size_t next_certificate_ = 0;  // The next session whose certificate is checked.
   std::vector<std::string> topics_;   // The topics being compared with all subscriptions.
   std::size_t topic_session_ = 0;     // The next session to compare them with.
-  OrphanWatch orphans_;
+  std::size_t next_orphan_ = 0;       // The next session whose user is checked.
   SinkWatch sinks_;
   SparkplugWatch sparkplug_;
 };
