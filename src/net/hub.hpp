@@ -132,7 +132,7 @@ class Hub {
   // Destroys the socket, and adds a Closed event if the core knows the connection.
   void remove(ClientSocket& socket, std::string reason);
 
-  // Input, in hub_input.cpp.
+  // Input.
   void resume_deferred();
   [[nodiscard]] bool wants_input(const ClientSocket& socket) const;
   // Returns the bytes of unsent output above which the client reads too slowly.
@@ -166,7 +166,7 @@ class Hub {
   // retried later, because the core is behind or the broker forbids reading.
   bool resume(ConnectionId id);
 
-  // Output, in hub_output.cpp.
+  // Output.
   void execute(ClientSocket& socket, Output& output, const Outputs& outputs);
   void deliver(ClientSocket& socket, const Deliver& delivery, const MessageRef& message);
   // Encodes a PUBLISH into the client's outbox, or drops it if it has QoS 0 and the outbox is full.
@@ -183,7 +183,7 @@ class Hub {
   void notify_if_sent(ClientSocket& socket);
   void all_sent(ClientSocket& socket);
 
-  // Making room for new connections, in hub_eviction.cpp.
+  // Making room for new connections.
   void close_waiting(std::uint16_t listener);
   void close_newcomers(std::uint16_t listener, Clock::time_point now);
   void note_newcomer(const ClientSocket& socket, const Origin& origin);
