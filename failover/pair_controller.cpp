@@ -1,8 +1,10 @@
 #include "failover/pair_controller.hpp"
 
 #include "base/fmt.hpp"
+#include "failover/yielding.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace tandemq::failover {
@@ -371,6 +373,340 @@ Result<void> PairController::give_up_lead() {
     state.role = NodeState::Role::standby;
     state.outdated = true;
   });
+}
+
+// ---------------------------------------------------------------- planned handovers
+// Planned handovers of the lead to the standby.
+
+namespace {
+
+// A standby that declined has just started, or clients do not reach it either, for example because
+// the gateway itself is down. Clients wait for some milliseconds at each offer, so the pauses
+// double.
+constexpr Milliseconds kOfferPauseMin = 500ms;
+constexpr Milliseconds kOfferPauseMax = 30s;
+// The keepalived of the primary may have started at the same time: it takes the address in 0.2 s.
+constexpr Milliseconds kPeerKeepalivedDelay = 2s;
+
+}  // namespace
+
+// ---------------------------------------------------------------- the primary
+
+Result<void> PairController::hand_over(std::string reach) {
+  const PairView view = get_view_();
+  if (view.stops || view.feed == nullptr) return failure("This node is about to stop.");
+  const WitnessFacts witness = facts().witness;
+  // A node that clients do not reach may not reach the witness either, but its standby may.
+  // Clients pause while an offer is out, and a primary with a low or damaged disk still serves
+  // them.
+  const bool can_wait =
+      reach.empty() || reach == kDiskLow || (reach == kDiskFailed && view.disk == Disk::damaged);
+  if (can_wait && uses_witness() && !witness.responds)
+    return failure("The witness does not respond, and without it the standby could not take over.");
+  if (witness.full)
+    return failure(
+        "The witness accepts no writes, so this node could not get back in sync afterwards.");
+  if (!view.feed->switchover().is_under_way()) reach_ = std::move(reach);
+  return {};
+}
+
+void PairController::offer_if_better() {
+  const Facts current = facts();
+  if (std::exchange(offer_.disk, current.disk) < current.disk) offer_.pause = 0ms;
+  offer_.reach = reach_of(current, settings(), now());
+  offer_.pause = std::clamp(2 * offer_.pause, kOfferPauseMin, kOfferPauseMax);
+  offer_.again_at = now() + offer_.pause;
+  if (current.disk != Disk::sound) {
+    constexpr std::array kStates = {"sound", "nearly full", "damaged", "stalled"};
+    log(Severity::warning, fmt::format("failover: the disk of this node is {}: the standby takes "
+                                       "over if its own disk is sound",
+                                       kStates[static_cast<std::size_t>(current.disk)]));
+    actions_.emplace_back(
+        BeginHandover{std::string(current.disk == Disk::low ? kDiskLow : kDiskFailed)});
+    return;
+  }
+  const std::string reach(name_of(offer_.reach));
+  log(Severity::warning,
+      fmt::format(
+          "failover: clients may not reach this node ({}): the standby takes over if they reach it",
+          reach));
+  actions_.emplace_back(BeginHandover{reach});
+}
+
+bool PairController::awaits_successor() const {
+  return machine_.role() == Role::solo && reason_to_offer(facts(), settings(), now());
+}
+
+// If a record, such as a will, is sealed before the offer is sent, the offer has to wait again.
+void PairController::offer_when_drained() {
+  const Feed* const feed = get_view_().feed;
+  const bool hands_over = machine_.role() == Role::handover && feed != nullptr;
+  if (hands_over && feed->switchover_phase() == Switchover::Phase::drained)
+    actions_.emplace_back(OfferLead{reach_});
+}
+
+void PairController::on_handover_failed() {
+  const Feed* const feed = get_view_().feed;
+  if (demotes_ && feed != nullptr && !feed->switchover().has_offered_lead())
+    static_cast<void>(demote(false));
+}
+
+// ---------------------------------------------------------------- the standby
+
+std::string PairController::reason_to_decline(const std::string& reach) const {
+  const PairView view = get_view_();
+  if (!view.blocker.empty()) return "it could not serve clients: " + view.blocker;
+  const Facts current = facts();
+  // The offer may have been delayed for so long that the peer has restarted and leads again.
+  if (machine_.role() != Role::insync || !current.eligibility.in_sync)
+    return "it may lack records, or it has allowed its peer to take over";
+  // A primary that uses the witness leads again unless the record names another node.
+  if (peer_.rules && peer_.rules->uses_witness() != uses_witness())
+    return "only one of the two nodes uses the witness at the moment";
+  if (view.disk == Disk::low) return "its disk is nearly full";
+  if (view.disk == Disk::damaged) return "data on its disk are damaged";
+  if (view.disk == Disk::stalled || view.now < disk_steady_at_)
+    return "its disk is stalled, or was a moment ago";
+  const bool for_disk = reach == kDiskFailed || reach == kDiskLow;
+  if (for_disk && !current.carrier_gone_at.is_never()) return "clients cannot reach it";
+  if (!reach.empty() && !for_disk && !reaches_more(current, settings(), reach, view.now))
+    return "clients do not reach it any better";
+  // If keepalived adds the address on neither node, the nodes must not pass the lead to and fro.
+  if (view.lacked_address && reach == name_of(Reach::lost))
+    return "it had no virtual IP either when it was last the primary";
+  const bool gets_address = current.address_gone_at.is_never();
+  if ((reach.empty() || for_disk) && !gets_address && view.peer_has_address == true)
+    return "keepalived does not work there, so it would not get vip.address";
+  return witness_.open_claim() == Purpose::promotion ? "an operator is already promoting it" : "";
+}
+
+// If keepalived runs on neither node, neither has the virtual IP, and the primary offers the lead
+// only rarely. A standby whose keepalived starts first does not wait for the next offer.
+void PairController::ask_for_lead() {
+  const PairView view = get_view_();
+  if (machine_.role() != Role::insync || view.peer_has_address == true) lacked_keepalived_ = false;
+  if (!view.address_gone_at.is_never()) {
+    lacked_keepalived_ = machine_.role() == Role::insync;
+    keepalived_since_ = Instant::never();
+    return;
+  }
+  keepalived_since_ = std::min(keepalived_since_, view.now);
+  if (!lacked_keepalived_ || view.peer_has_address != false ||
+      view.now - keepalived_since_ < kPeerKeepalivedDelay)
+    return;
+  lacked_keepalived_ = false;  // Ask only once; the primary keeps offering anyway.
+  if (!reason_to_decline(std::string(name_of(Reach::lost))).empty()) return;
+  log(Severity::warning,
+      "failover: the virtual IP is on neither node, and keepalived runs here again: this node asks "
+      "to take over");
+  actions_.emplace_back(AskForLead{});
+}
+
+void PairController::on_offer(const std::string& reach) {
+  poll();
+  received_offer_ = {reach, get_view_().end, now()};
+  decide_on_offer();
+  if (witness_.open_claim() == Purpose::offer) poll();
+}
+
+// The probe may take half of the time for which the primary waits.
+void PairController::decide_on_offer() {
+  if (!received_offer_) return;
+  const PairView view = get_view_();
+  const ReceivedOffer offer = *std::exchange(received_offer_, std::nullopt);
+  if (view.now > offer.at && (!view.has_link || view.end != offer.end)) {
+    actions_.emplace_back(OfferLapsed{"the connection to the primary was lost meanwhile"});
+    return;
+  }
+  std::string why = reason_to_decline(offer.reach);
+  if (why.empty() && view.disk_proved_at < offer.at) {
+    if (view.now - offer.at < settings().replication_timeout / 2) {
+      received_offer_ = offer;
+      return;
+    }
+    why = "its disk does not respond";
+  }
+  if (!why.empty()) {
+    actions_.emplace_back(DeclineOffer{std::move(why)});
+    return;
+  }
+  offer_reason_ = offer.reach;
+  if (!uses_witness()) return accept_offer();
+  witness_.claim_offer(facts().eligibility);
+}
+
+// The primary gets its response once the new term is durable here: from then on the old term cannot
+// continue. Once the witness has agreed, this node no longer declines the offer.
+void PairController::accept_offer() {
+  if (ended_ || get_view_().stops) return;
+  if (machine_.role() != Role::insync || !facts().eligibility.in_sync) {
+    actions_.emplace_back(OfferLapsed{"the connection to the primary was lost meanwhile"});
+    return;
+  }
+  if (transition(Event::handed_over) == Action::lead) actions_.emplace_back(BeginTerm{true});
+}
+
+std::optional<HandOver> PairController::response_to_offer(Term seen,
+                                                          const Result<void>& led) const {
+  const bool has_begun = seen < file_.state().term_seen;
+  if (!has_begun && uses_witness()) return std::nullopt;
+  return HandOver{has_begun ? HandOver::Kind::taken : HandOver::Kind::declined, get_view_().end,
+                  led ? "" : led.error().text};
+}
+
+// ---------------------------------------------------------------- changes of the rules
+// The witness is suspended and resumed while the failover rules change.
+
+NodeRules PairController::rules() const {
+  NodeRules own = rules_of(config_.settings, file_.state().witness_suspended);
+  own.has_witness = own.has_witness && !left_witness_;
+  return own;
+}
+
+// A version that reports no rules is assumed to have the same ones.
+void PairController::on_peer_rules(const Readiness& readiness) {
+  peer_.rules = readiness.rules.value_or(rules());
+  // A standby that declined the lead may accept it now.
+  if (std::exchange(peer_.blocker, readiness.blocker) != readiness.blocker) offer_ = {};
+}
+
+Result<void> PairController::leave_witness() {
+  if (!has_witness()) return set_suspended(true);
+  if (left_witness_) return {};
+  const Role role = machine_.role();
+  if ((role != Role::insync && role != Role::syncing) || witness_.open_claim() != Purpose::none)
+    return failure("This node is not a standby that is connected to its primary.");
+  if (auto written = set_suspended(true); !written) return written;
+  left_witness_ = true;
+  actions_.emplace_back(ReportRules{});
+  return {};
+}
+
+// After a failed write, the next poll tries again.
+void PairController::follow_peer_rules() {
+  const Role role = machine_.role();
+  if (!peer_.rules || witness_.is_busy()) return;
+  if (get_view_().disk == Disk::stalled) return;
+  if (role == Role::syncing || role == Role::insync) {
+    static_cast<void>(set_suspended(standby_suspends(rules(), *peer_.rules)));
+  } else if (traits_of(role).may_hold_vip && primary_suspends(rules(), *peer_.rules)) {
+    static_cast<void>(set_suspended(true));
+  } else if (role == Role::solo && rules().has_witness && !uses_witness() &&
+             peer_.rules->has_witness) {
+    if (witness_.adopt(file_.state().term_seen, peer_.node, now()))
+      static_cast<void>(set_suspended(false));
+  }
+}
+
+Result<void> PairController::set_suspended(bool suspended) {
+  if (file_.state().witness_suspended == suspended) return {};
+  auto written =
+      file_.change([suspended](NodeState& state) { state.witness_suspended = suspended; });
+  if (!written) return written;
+  actions_.emplace_back(ReportRules{});
+  if (!has_witness()) return {};
+  log(suspended ? Severity::warning : Severity::info,
+      suspended ? "witness: not in use until both nodes have a witness"
+                : "witness: in use, because both nodes have a witness");
+  machine_.use_witness(!suspended);
+  if (suspended) {
+    proof_.under_way = false;
+    if (witness_.suspend()) permit(QuorumChange::pair);
+  } else {
+    witness_.resume();
+  }
+  return {};
+}
+
+// ---------------------------------------------------------------- two histories
+// The meeting of two histories; see yielding.hpp.
+
+// With a witness, the record decides. A node that could not lead must not make its peer yield, nor
+// may one that has accepted the peer's term, because it is about to cut its log.
+std::optional<Lsn> PairController::acknowledged(const PairView& view) const {
+  const NodeState& state = file_.state();
+  const bool is_unfit = state.damage != NodeState::Damage::none || state.is_follower ||
+                        state.is_duplicate || view.restored || view.takes_snapshot ||
+                        view.standby.differs || (view.feed == nullptr && !view.blocker.empty());
+  const bool has_standby = view.feed != nullptr && view.has_link;
+  const bool is_standby = state.role == NodeState::Role::standby;
+  const bool has_lost =
+      is_standby && view.end.term < state.term_seen && state.term_seen.node != config_.term_number;
+  if (uses_witness() || is_unfit || has_standby || has_lost || view.terms == nullptr)
+    return std::nullopt;
+  const bool has_served = view.feed != nullptr && view.feed->has_acknowledged();
+  const Lsn last = has_served ? view.end.lsn : std::min(acknowledged_, view.end.lsn);
+  // The peer has had all that was acknowledged in the last term if it was this node's standby, or
+  // if it led without waiting for this node. It can then lack any of that only with the whole term.
+  const bool was_paired =
+      state.role == NodeState::Role::primary && config_.mode != ReplicationMode::async;
+  const bool has_followed = is_standby && acknowledged_ == UINT64_MAX;  // Since this run began.
+  const bool was_behind = has_followed && !view.standby.in_sync;
+  const bool is_shared = (was_paired || was_behind) && !view.terms->empty();
+  return is_shared ? std::min(last, view.terms->back().first) : last;
+}
+
+// Returns the refusal for `hello` if either node yields.
+std::optional<Refused> PairController::compare_histories(const Hello& hello, const PairView& view) {
+  const Hello own = describe(view);
+  peer_.has_yielded = false;
+  if (must_yield(own, config_.term_number, hello)) {
+    yield();
+    if (view.feed == nullptr) return std::nullopt;
+    return Refused{Refused::Why::not_primary, own.term_seen, own.end, "this node steps aside"};
+  }
+  if (!must_yield(hello, term_number_of(peer_.node), own)) return std::nullopt;
+  peer_.on_hello(hello, own.term_seen, own.end, view.now);
+  peer_.has_yielded = hello.outdated && !hello.is_primary;
+  if (peer_.has_yielded && view.feed != nullptr)
+    actions_.emplace_back(Restart{"the other node has yielded, and a newer term must begin", true});
+  if (view.feed == nullptr) peer_.tried = peer_.may_lead = true;
+  poll();
+  return Refused{Refused::Why::outranked, own.term_seen, own.end,
+                 "only this node has acknowledged anything since the logs diverged"};
+}
+
+// A primary may acknowledge something until it has stopped, so only its next run can decide.
+void PairController::yield() {
+  if (ended_ || machine_.role() == Role::promoting) return;
+  if (get_view_().feed != nullptr) {
+    actions_.emplace_back(Restart{"it has served nobody, and the other node may have", true});
+    return;
+  }
+  if (file_.state().outdated) return;
+  const Result<void> written = give_up_lead();
+  log(written ? Severity::warning : Severity::error,
+      written ? "failover: this node yields: only the other one has acknowledged anything since "
+                "the logs diverged"
+              : written.error().text);
+}
+
+// In a newer term, this node makes way unless it has served somebody since the peer's term. In an
+// older one, it makes way unless it leads alone.
+bool PairController::makes_way_for(Term peer_term, const PairView& view) const {
+  const std::optional<Lsn> last = acknowledged(view);
+  if (peer_term < file_.state().term_seen)
+    return file_.state().outdated ||
+           (last && !has_acknowledged_after(peer_term, *view.terms, *last));
+  return !last || view.feed == nullptr || machine_.role() != Role::solo;
+}
+
+// Heartbeats are faster than a new connection, and clients follow the newer term within moments.
+// Version 1.0.0 never sets `yields`, not even while it has a standby.
+bool PairController::hears_lone_primary(const PairView& view) const {
+  const HeartbeatFrame* const peer = view.heartbeat == nullptr ? nullptr : view.heartbeat->peer();
+  return peer != nullptr && peer->leads && !peer->yields && !peer->in_sync &&
+         peer->term < file_.state().term_seen &&
+         view.now - view.heartbeat->received_at() < settings().heartbeat_timeout &&
+         makes_way_for(peer->term, view);
+}
+
+// After a restart, the peer's heartbeats need some time to arrive again.
+bool PairController::awaits_lone_primary(const PairView& view) const {
+  const bool listens = view.heartbeat != nullptr && !peer_.end && peer_.refused_at.ms == 0 &&
+                       acknowledged_ < view.end.lsn &&
+                       view.now - machine_.awake_since() < 2 * settings().heartbeat_timeout;
+  return listens || hears_lone_primary(view);
 }
 
 }  // namespace tandemq::failover

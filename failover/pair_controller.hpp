@@ -346,14 +346,14 @@ class PairController {
   void ask_witness();
   void on_witness_decision(const WitnessRequests::Decision& decision);
 
-  // pair_controller_yielding.cpp
+  // Two histories.
   [[nodiscard]] std::optional<Lsn> acknowledged(const PairView& view) const;  // See Hello.
   std::optional<Refused> compare_histories(const Hello& hello, const PairView& view);
   [[nodiscard]] bool makes_way_for(Term peer_term, const PairView& view) const;
   [[nodiscard]] bool hears_lone_primary(const PairView& view) const;
   [[nodiscard]] bool awaits_lone_primary(const PairView& view) const;
 
-  // pair_controller_rules.cpp
+  // Changes of the rules.
   void follow_peer_rules();
   Result<void> set_suspended(bool suspended);
 
