@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "base/units.hpp"
 
 #include <algorithm>
 #include <array>
@@ -113,12 +114,10 @@ Result<Instant> parse_time(std::string_view text) {
 }
 
 Result<Milliseconds> parse_age(std::string_view text) {
-  constexpr std::string_view kLetters = "smhdw";
-  constexpr std::array<Seconds, kLetters.size()> kLengths = {1s, 1min, 1h, Days(1), Days(7)};
-  constexpr std::int64_t kMost = 1'000'000'000;
-  const std::size_t unit = text.empty() ? kLetters.npos : kLetters.find(text.back());
-  const auto count = unit == kLetters.npos ? std::nullopt : number(text.substr(0, text.size() - 1));
-  if (count && *count <= kMost) return *count * kLengths.at(unit);
+  constexpr std::uint64_t kMost = 1'000'000'000;  // Even as weeks, this fits into an Instant.
+  const auto age_ms = parse_duration_in(1ms, text);
+  if (age_ms && !is_digits(text) && leading_number<std::uint64_t>(text).value_or(0) <= kMost)
+    return Milliseconds(*age_ms);
   return failure("'{}' is not an age: write a number and s, m, h, d or w, such as 7d.", text);
 }
 

@@ -3,6 +3,7 @@
 #include "base/base64.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "base/units.hpp"
 #include "base/utf8.hpp"
 #include "bridge/bridge_text.hpp"
 #include "config/host_port.hpp"
@@ -30,6 +31,25 @@ Result<void> set_number(Number& number, std::string_view value, Number min, Numb
     return failure("{}: expected a number from {} to {}", quote(value), min, max);
   number = *read;
   return {};
+}
+
+template <class Number>
+Result<void> set_seconds(Number& seconds, std::string_view value, Number min, Number max) {
+  const std::uint64_t read = parse_duration_in(1s, value).value_or(0);
+  if (read < min || read > max)
+    return failure("{}: expected {} to {} seconds, such as 90 or 1h", quote(value), min, max);
+  seconds = static_cast<Number>(read);
+  return {};
+}
+
+// Returns a valid value as every version reads it, because the other node runs the bridge from
+// BridgeSettings::text. Earlier versions know no units of time, and only K, M, G and T for sizes.
+std::string portable_value(std::string_view key, std::string_view value) {
+  if (is_digits(trim(value, "KMGT"))) return std::string(value);
+  if (key == "queue.bytes" || key == "max_packet_size")
+    return std::to_string(parse_size(value).value_or(0));
+  if (time_unit_of(key) == nullptr) return std::string(value);
+  return std::to_string(parse_named_number(key, value).value_or(0));
 }
 
 Result<void> parse_queue_size(std::uint64_t& bytes, std::string_view value) {
@@ -267,9 +287,9 @@ Result<void> set_key(BridgeSettings& bridge, std::string_view key, std::string_v
   if (key == "max_inflight")
     return set_number<std::uint16_t>(bridge.max_inflight, value, 1, 10'000);
   if (key == "keep_alive_s")
-    return set_number<std::uint16_t>(bridge.keep_alive_s, value, 5, UINT16_MAX);
+    return set_seconds<std::uint16_t>(bridge.keep_alive_s, value, 5, UINT16_MAX);
   if (key == "session_expiry_s")
-    return set_number<std::uint32_t>(bridge.session_expiry_s, value, 60, UINT32_MAX);
+    return set_seconds<std::uint32_t>(bridge.session_expiry_s, value, 60, UINT32_MAX);
   if (key == "queue.messages")
     return set_number<std::uint64_t>(bridge.queue_messages, value, 1, UINT32_MAX);
   if (key == "queue.bytes") return parse_queue_size(bridge.queue_bytes, value);
@@ -351,7 +371,7 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
     if (auto applied = set_key(bridges.back(), key, value); !applied)
       return failure("{}{}: {}", place, without_arguments(key),
                      without_login(applied.error().text));
-    bridges.back().text += fmt::format("{} = {}\n", key, value);
+    bridges.back().text += fmt::format("{} = {}\n", key, portable_value(key, value));
   }
   for (const BridgeSettings& bridge : bridges)
     if (const char* const mistake = mistake_in(bridge))

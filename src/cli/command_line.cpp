@@ -3,6 +3,7 @@
 #include "base/edit_distance.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "base/units.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -140,7 +141,7 @@ Result<const Command*> take_command(std::vector<std::string>& positional) {
 // reports the allowed values.
 Json value_of(const CommandArgument& argument, const std::string& text) {
   if (argument.type != Type::number) return text;
-  const auto number = parse_number<std::uint64_t>(text);
+  const auto number = parse_named_number(argument.name, text);
   return number ? Json(*number) : Json(text);
 }
 

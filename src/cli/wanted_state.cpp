@@ -2,18 +2,14 @@
 
 #include "base/text.hpp"
 #include "base/time.hpp"
+#include "base/units.hpp"
 
 #include <cstdint>
 
 namespace tandemq {
 namespace {
 
-struct Unit {
-  std::string_view name;
-  Milliseconds length;
-};
-constexpr Unit kUnits[] = {{"ms", 1ms}, {"s", 1s}, {"m", 1min}, {"h", 1h}, {"", 1s}};
-constexpr Milliseconds kDurationMax = 24h;
+constexpr std::uint64_t kWaitMillisecondsMax = 24h / 1ms;
 
 // Returns failover.role, or "solo" for a node without a peer.
 std::string failover_of(const Json& status) {
@@ -52,12 +48,8 @@ Json state_of(const Json& status) {
 }
 
 Result<Milliseconds> parse_duration(std::string_view text) {
-  std::string_view unit = text;
-  const std::int64_t number = take_number<std::int64_t>(unit).value_or(-1);
-  for (const Unit& one : kUnits) {
-    if (one.name != unit || number < 0) continue;
-    if (number <= kDurationMax / one.length) return number * one.length;
-  }
+  const auto wait_ms = parse_duration_in(1ms, std::string(text) + (is_digits(text) ? "s" : ""));
+  if (wait_ms && *wait_ms <= kWaitMillisecondsMax) return Milliseconds(*wait_ms);
   return failure(
       "'{}' is not a duration: expected 500ms, 30s or 5m, for example, and at most a day.", text);
 }

@@ -6,7 +6,7 @@
 
 namespace tandemq {
 
-// Parses "SECONDS topic FILTER" or "never topic FILTER". The error says which part is wrong.
+// Parses "DURATION topic FILTER" or "never topic FILTER". The error says which part is wrong.
 Result<ExpiryRule> parse_expiry_rule(std::string_view text);
 std::string text_of(const ExpiryRule& rule);
 

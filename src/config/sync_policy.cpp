@@ -1,22 +1,22 @@
 #include "config/sync_policy.hpp"
 
-#include "base/text.hpp"
+#include "base/units.hpp"
 
 namespace tandemq {
 namespace {
 
 constexpr std::string_view kInterval = "interval:";
-constexpr Milliseconds kIntervalMax = 60s;
+constexpr std::uint64_t kSyncMillisecondsMax = 60'000;
 
 }  // namespace
 
 Result<SyncPolicy> parse_sync_policy(std::string_view text) {
   if (text == "commit") return SyncPolicy{SyncPolicy::Mode::commit};
   if (text == "never") return SyncPolicy{SyncPolicy::Mode::never};
-  std::uint32_t ms = 0;
+  std::uint64_t ms = 0;
   if (text.starts_with(kInterval))
-    ms = parse_number<std::uint32_t>(text.substr(kInterval.size())).value_or(0);
-  if (ms == 0 || Milliseconds(ms) > kIntervalMax)
+    ms = parse_duration_in(1ms, text.substr(kInterval.size())).value_or(0);
+  if (ms == 0 || ms > kSyncMillisecondsMax)
     return failure("store.sync = '{}': expected commit, interval:MS with 1 to 60000, or never",
                    text);
   return SyncPolicy{SyncPolicy::Mode::interval, Milliseconds(ms)};
@@ -24,12 +24,12 @@ Result<SyncPolicy> parse_sync_policy(std::string_view text) {
 
 Result<CommitWindow> parse_commit_window(std::string_view text) {
   if (text == "auto") return CommitWindow{};
-  constexpr Milliseconds kWindowMax = 1s;
-  const Milliseconds window(parse_number<std::uint32_t>(text).value_or(UINT32_MAX));
-  if (window > kWindowMax)
+  constexpr std::uint64_t kWindowMillisecondsMax = 1'000;
+  const std::uint64_t ms = parse_duration_in(1ms, text).value_or(UINT64_MAX);
+  if (ms > kWindowMillisecondsMax)
     return failure("store.commit_window_ms = '{}': expected auto, or a number from 0 to 1000",
                    text);
-  return CommitWindow{window, window};
+  return CommitWindow{Milliseconds(ms), Milliseconds(ms)};
 }
 
 }  // namespace tandemq

@@ -153,3 +153,12 @@ TEST_CASE("a line whose value could be too long for a packet is refused") {
 }
 
 }  // namespace tandemq
+
+TEST_CASE("the text of a bridge has only the units that every version reads") {
+  const std::string head = "[w]\naddress = mqtt://h\ntopic = # out 1\nqueue.bytes = 1M\n";
+  const auto all =
+      tandemq::parse_bridges(head + "keep_alive_s = 1h\nmax_packet_size = 1KB\n", "f", "c");
+  REQUIRE(all.has_value());
+  CHECK(all->front().keep_alive_s == 3'600);
+  CHECK(all->front().text == head + "keep_alive_s = 3600\nmax_packet_size = 1024\n");
+}

@@ -61,8 +61,9 @@ TEST_CASE("a time to wait has a unit, or is in seconds, and ends within a day") 
   CHECK(ms_of("30s") == 30'000);
   CHECK(ms_of("5m") == 300'000);
   CHECK(ms_of("24h") == 86'400'000);
+  CHECK(ms_of("1d") == 86'400'000);
   CHECK(ms_of("7") == 7'000);
   CHECK(ms_of("0") == 0);
-  for (const char* wrong : {"", "s", "-1s", "1.5s", "1 s", "25h", "9999999999999999999s", "1d"})
+  for (const char* wrong : {"", "s", "-1s", "1.5s", "1 s", "25h", "9999999999999999999s", "2d"})
     CHECK(ms_of(wrong) == -1);
 }

@@ -22,7 +22,7 @@ TEST_CASE("store.sync is commit, an interval in milliseconds, or never") {
 TEST_CASE("anything else is an error that says what it is and what may be there") {
   for (const char* const text :
        {"", "always", "Commit", "commit ", " never", "interval", "interval:", "interval:0",
-        "interval:60001", "interval:-1", "interval:+5", "interval: 5", "interval:5ms",
+        "interval:60001", "interval:-1", "interval:+5", "interval: 5", "interval:61s",
         "interval:5.5", "interval:99999999999", "interval:4294967297"}) {
     INFO("'", text, "'");
     const auto policy = parse_sync_policy(text);
@@ -35,9 +35,10 @@ TEST_CASE("anything else is an error that says what it is and what may be there"
 TEST_CASE("the commit window is auto or a number of milliseconds") {
   CHECK(parse_commit_window("auto")->with_sync == 10ms);
   CHECK(parse_commit_window("auto")->without_sync == 2ms);
+  CHECK(parse_commit_window("5ms")->with_sync == 5ms);
   CHECK(parse_commit_window("0")->with_sync == 0ms);
   CHECK(parse_commit_window("1000")->without_sync == 1'000ms);
-  for (const std::string wrong : {"", "-1", "1001", "5ms", "off"})
+  for (const std::string wrong : {"", "-1", "1001", "2s", "off"})
     CHECK(parse_commit_window(wrong).error().text ==
           "store.commit_window_ms = '" + wrong + "': expected auto, or a number from 0 to 1000");
 }

@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "base/units.hpp"
 
 #include <algorithm>
 
@@ -41,9 +42,10 @@ Result<void> check_value(const CommandArgument& argument, const Json& value) {
       break;
   }
   const bool fits = value.is_number_unsigned() && value.get<std::uint64_t>() <= argument.max;
-  if (!fits)
-    return failure("{} must be a number from 0 to {}.", quote(argument.name), argument.max);
-  return {};
+  if (fits) return {};
+  const TimeUnit* const unit = time_unit_of(argument.name);
+  return failure("{} must be a number from 0 to {}{}.", quote(argument.name), argument.max,
+                 unit != nullptr ? fmt::format(", in whole {}", unit->plural) : "");
 }
 
 std::string usage_of(const CommandArgument& argument) {

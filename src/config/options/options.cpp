@@ -3,6 +3,7 @@
 #include "base/edit_distance.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "base/units.hpp"
 #include "base/utf8.hpp"
 #include "config/ack_rule.hpp"
 #include "config/expiry_rule.hpp"
@@ -37,10 +38,11 @@ std::string number_text(std::uint64_t number, bool is_size) {
   return std::to_string(number);
 }
 
-std::optional<std::uint64_t> number_in(const ConfigRange& range, std::string_view text) {
+std::optional<std::uint64_t> number_in(const ConfigOption& option, std::string_view text) {
+  const ConfigRange& range = option.range;
   if (range.has_none && text == kNoneValue) return 0;
   if (range.has_none && text == "unlimited") return range.max;
-  return range.is_size ? parse_size(text) : parse_number<std::uint64_t>(text);
+  return range.is_size ? parse_size(text) : parse_named_number(option.key, text);
 }
 
 template <class Pointer>
@@ -64,7 +66,7 @@ struct Setter {
   }
   template <class Number>
   Result<void> operator()(Number* field) const {
-    const auto number = number_in(option.range, text);
+    const auto number = number_in(option, text);
     if (!number || *number < option.range.min || *number > option.range.max) return refused();
     *field = static_cast<Number>(*number);
     return {};
@@ -162,6 +164,7 @@ struct Getter {
 
 struct Allowed {
   const ConfigRange& range;
+  const TimeUnit* unit;  // Null unless the value is a duration.
 
   std::string operator()(bool*) const { return "true or false"; }
   template <class Number>
@@ -172,6 +175,9 @@ struct Allowed {
     const char* const words = range.has_none ? "none, unlimited, or " : "";
     if (range.is_size)
       return fmt::format("{}a size in bytes {}, also written with K, M, G or T", words, bounds);
+    if (unit != nullptr)
+      return fmt::format("{}a number of {} {}, also written with ms, s, m, h, d or w", words,
+                         unit->plural, bounds);
     return fmt::format("{}a number {}", words, bounds);
   }
   std::string operator()(std::string*) const {
@@ -192,7 +198,7 @@ struct Allowed {
     return "POLICY topic FILTER, repeatable";
   }
   std::string operator()(std::vector<ExpiryRule>*) const {
-    return "SECONDS topic FILTER or never topic FILTER, repeatable";
+    return "DURATION topic FILTER or never topic FILTER, repeatable";
   }
   std::string operator()(std::vector<TrustRule>*) const {
     return "ROLE user NAME or ROLE address NETWORK, repeatable";
@@ -210,16 +216,6 @@ std::string_view last_part(std::string_view key) {
 }
 
 }  // namespace
-
-std::optional<std::uint64_t> parse_size(std::string_view text) {
-  unsigned shift = 0;
-  for (const Suffix& suffix : kSuffixes)
-    if (text.ends_with(suffix.letter)) shift = suffix.shift;
-  if (shift != 0) text.remove_suffix(1);
-  const auto number = parse_number<std::uint64_t>(text);
-  if (!number || *number > UINT64_MAX >> shift) return std::nullopt;
-  return *number << shift;
-}
 
 std::span<const ConfigOption> config_options() {
   static const std::vector<ConfigOption> all = [] {
@@ -264,7 +260,8 @@ Result<void> set_value(Config& config, const ConfigOption& option, std::string_v
 }
 
 bool is_ambiguous_zero(const ConfigOption& option, std::string_view value) {
-  return option.range.has_none && parse_size(value) == std::uint64_t{0};
+  return option.range.has_none && value != kNoneValue &&
+         number_in(option, value) == std::uint64_t{0};
 }
 
 std::string ambiguous_zero_error(std::string_view key) {
@@ -306,7 +303,7 @@ std::string default_of(const ConfigOption& option) {
 
 std::string describe_allowed_values(const ConfigOption& option) {
   Config any;
-  return std::visit(Allowed{option.range}, option.field(any));
+  return std::visit(Allowed{option.range, time_unit_of(option.key)}, option.field(any));
 }
 
 }  // namespace tandemq

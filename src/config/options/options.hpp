@@ -87,7 +87,4 @@ std::string default_of(const ConfigOption& option);
 // Describes the values that the option accepts, such as "a number from 1 to 65535".
 std::string describe_allowed_values(const ConfigOption& option);
 
-// Parses a number that may end with K, M, G or T, which stand for powers of 1024.
-std::optional<std::uint64_t> parse_size(std::string_view text);
-
 }  // namespace tandemq

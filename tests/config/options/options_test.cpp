@@ -1,5 +1,7 @@
 #include "config/options/options.hpp"
 
+#include "base/units.hpp"
+
 #include <set>
 #include <string>
 
@@ -131,8 +133,27 @@ TEST_CASE("a size may be written with a suffix") {
   CHECK(value_of(config, option("limits.max_queued_bytes")) == "2G");
   CHECK(set_value(config, option("limits.max_queued_bytes"), "1025").has_value());
   CHECK(value_of(config, option("limits.max_queued_bytes")) == "1025");
-  for (const char* value : {"K", "1k", "1KB", "M1", "1 M", "99999999999999999T", "16777216T"})
+  for (const char* value : {"K", "1iB", "1KBB", "M1", "1 M", "99999999999999999T", "16777216T"})
     CHECK(complaint("limits.max_queued_bytes", value) != "none");
+}
+
+TEST_CASE("every duration and size takes units, and is written as if it had none") {
+  for (const ConfigOption& row : config_options()) {
+    const TimeUnit* const unit = time_unit_of(row.key);
+    if (row.range.max == 0 || (unit == nullptr && !row.range.is_size)) continue;
+    CAPTURE(row.key);
+    const auto with_unit = [&](std::uint64_t count) {
+      if (unit == nullptr) return std::to_string(count) + "B";
+      return std::to_string(count * static_cast<std::uint64_t>(unit->length.count())) + "ms";
+    };
+    Config plain;
+    Config config;
+    REQUIRE(set_value(plain, row, std::to_string(row.range.max)).has_value());
+    CHECK(set_value(config, row, with_unit(row.range.max)).has_value());
+    CHECK(value_of(config, row) == value_of(plain, row));
+    CHECK_FALSE(set_value(config, row, with_unit(row.range.max + 1)).has_value());
+    CHECK(is_ambiguous_zero(row, with_unit(0)) == row.range.has_none);
+  }
 }
 
 TEST_CASE("words of an enum are in the order of its values") {
