@@ -7,6 +7,7 @@
 #include "base/utf8.hpp"
 #include "bridge/bridge_text.hpp"
 #include "config/host_port.hpp"
+#include "config/key_value.hpp"
 #include "config/listeners/listener_parameters.hpp"
 #include "config/options/options.hpp"
 #include "config/options/secret_values.hpp"
@@ -23,6 +24,9 @@ namespace {
 constexpr std::size_t kNameMax = 64;
 // An MQTT string has at most 65,535 bytes, even a filter with "$bridge/NAME/there/" before it.
 constexpr std::size_t kLineBytesMax = 60'000;
+// The keys whose value extends to the end of the line, even after a '#'.
+constexpr std::string_view kFreeTextKeys[] = {
+    "address", "topic", "client_id", "user", "password", "password_file", "tls.key", "state_topic"};
 
 template <class Number>
 Result<void> set_number(Number& number, std::string_view value, Number min, Number max) {
@@ -347,10 +351,12 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
   while (!text.empty()) {
     ++number;
     const std::string place = fmt::format("{}:{}: ", path, number);
-    const std::string_view line = trim(take_until(text, '\n'), kBlanksAndCr);
-    if (line.empty() || line.front() == '#') continue;  // Elsewhere, '#' is a wildcard.
-    if (line.size() > kLineBytesMax) return failure(place + "the line has more than 60,000 bytes");
-    if (line.front() == '[') {
+    const KeyValueLine parts(take_until(text, '\n'));
+    if (parts.is_comment()) continue;
+    const std::string_view line = parts.text;
+    if (std::max(line.size(), parts.free_text.size()) > kLineBytesMax)
+      return failure(place + "the line has more than 60,000 bytes");
+    if (parts.is_heading()) {
       const std::string_view name = line.substr(1, line.size() - (line.ends_with(']') ? 2 : 1));
       const bool known = std::ranges::count(bridges, name, &BridgeSettings::name) > 0;
       if (!line.ends_with(']') || !is_name(name) || known)
@@ -362,12 +368,12 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
       bridges.back().text = std::string(line) + "\n";
       continue;
     }
-    const std::size_t equals = line.find('=');
-    if (equals == std::string_view::npos || bridges.empty())
+    if (!parts.is_pair() || bridges.empty())
       return failure("{}{}: expected [NAME], then lines with KEY = VALUE", place,
                      quote(without_arguments(line)));
-    const std::string_view key = trim(line.substr(0, equals), kBlanksAndCr);
-    const std::string_view value = trim(line.substr(equals + 1), kBlanksAndCr);
+    const std::string_view key = parts.key;
+    const std::string_view value =
+        std::ranges::count(kFreeTextKeys, key) > 0 ? parts.free_text : parts.value();
     if (auto applied = set_key(bridges.back(), key, value); !applied)
       return failure("{}{}: {}", place, without_arguments(key),
                      without_login(applied.error().text));

@@ -3,6 +3,7 @@
 #include "base/checksum.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "config/key_value.hpp"
 
 #include <algorithm>
 #include <map>
@@ -12,23 +13,13 @@
 namespace tandemq {
 namespace {
 
-struct BridgeLine {
-  // take_until() shortens `line`, so `value` gets the part after the '='.
-  explicit BridgeLine(std::string_view line)
-      : text(trim(line, kBlanksAndCr)),
-        key(trim(take_until(line, '='), kBlanksAndCr)),
-        value(trim(line, kBlanksAndCr)) {}
-  [[nodiscard]] bool is_comment() const { return text.empty() || text.front() == '#'; }
-  [[nodiscard]] bool is_heading() const { return text.starts_with('['); }
+struct BridgeLine : KeyValueLine {
+  using KeyValueLine::KeyValueLine;
   [[nodiscard]] std::string_view name() const { return trim(text, "[]"); }
   [[nodiscard]] bool has_secret() const {
     const std::string_view plain = trim(key, "# \t");
     return plain == "password" || plain == "tls.key";
   }
-
-  std::string_view text;
-  std::string_view key;
-  std::string_view value;
 };
 
 // The lines "KEY = VALUE" of each bridge, by its name.
@@ -42,8 +33,8 @@ BridgeSections sections_of(std::string_view file) {
     const BridgeLine line(each);
     if (line.is_heading()) {
       current = &sections[line.name()];
-    } else if (current != nullptr && !line.is_comment() && !line.value.empty()) {
-      current->push_back(fmt::format("{} = {}", line.key, line.value));
+    } else if (current != nullptr && !line.is_comment() && !line.free_text.empty()) {
+      current->push_back(fmt::format("{} = {}", line.key, line.free_text));
     }
   }
   return sections;
@@ -54,7 +45,7 @@ std::string line_for_diff(std::string_view text) {
   if (line.has_secret()) return fmt::format("{} = (hidden)", line.key);
   if (line.key != "tls.ca" && line.key != "tls.cert") return std::string(text);
   return fmt::format("{} = (checksum {})", line.key,
-                     format_hex(checksum(line.value, 0) & UINT32_MAX, 8));
+                     format_hex(checksum(line.free_text, 0) & UINT32_MAX, 8));
 }
 
 // Adds the lines of `own` that `other` lacks.
@@ -89,7 +80,7 @@ Result<std::string> stored_value(std::string_view key, const BridgeSettings& nex
   std::string_view value;
   if (before != nullptr)
     for (const std::string_view each : split_lines(before->text))
-      if (const BridgeLine line(each); line.key == key) value = line.value;
+      if (const BridgeLine line(each); line.key == key) value = line.free_text;
   if (!value.empty()) return std::string(value);
   return failure("The bridge '{}' has no stored {}, so enter one.", next.name, key);
 }
@@ -146,7 +137,7 @@ Result<void> check_new_bridge(const BridgeSettings& bridge) {
       return failure("the bridge '{}' has the key '{}' twice: remove one of the lines", bridge.name,
                      line.key);
     if (line.key != "address") continue;
-    if (const std::string_view name = repeated_parameter(line.value); !name.empty())
+    if (const std::string_view name = repeated_parameter(line.free_text); !name.empty())
       return failure("the bridge '{}' has the parameter '{}' twice in one address", bridge.name,
                      name);
   }
@@ -205,7 +196,7 @@ Result<std::string> with_stored_secrets(std::string_view text, const std::string
     const BridgeLine line(each);
     if (line.is_heading()) current = bridge_named(*bridges, line.name());
     if (current == nullptr || line.is_comment() || !line.has_secret() ||
-        line.value != kStoredSecret) {
+        line.free_text != kStoredSecret) {
       filled += fmt::format("{}\n", each);
       continue;
     }

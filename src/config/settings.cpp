@@ -2,12 +2,12 @@
 
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "config/key_value.hpp"
 #include "config/options/options.hpp"
 #include "config/options/secret_values.hpp"
 
 #include <algorithm>
 #include <iterator>
-#include <sstream>
 #include <utility>
 
 #include <boost/program_options.hpp>
@@ -48,32 +48,25 @@ std::string unknown_key(const std::string& key) {
   return text;
 }
 
-// Returns the line without its comment. A '#' starts a comment only at the start of the line or
-// after whitespace, so that a value such as telemetry/# stays intact.
-std::string_view without_comment(std::string_view line) {
-  for (std::size_t i = 0; i < line.size(); ++i)
-    if (line[i] == '#' && (i == 0 || line[i - 1] == ' ' || line[i - 1] == '\t'))
-      return line.substr(0, i);
-  return line;
-}
-
-// Boost's file parser reports no line numbers and stops at the first error. This class therefore
-// feeds it one line at a time, together with the current section header.
+// Parses the lines of one file in order, and remembers the current section.
 class LineParser {
  public:
   LineParser(std::string_view source, const ReadIncluded& read_included, SettingList& list)
       : source_(source), read_included_(read_included), list_(list) {}
 
-  void parse(std::string_view line) {
+  void parse(const KeyValueLine& line) {
     ++line_index_;
-    const std::string text(trim(without_comment(line), kBlanksAndCr));
-    if (text.empty()) return;
-    if (text.front() == '[' && text.back() == ']')
-      section_ = text;
-    else if (text.starts_with(kInclude) && text.find('=') == std::string::npos)
-      include(std::string(trim(text.substr(kInclude.size()), kBlanksAndCr)));
-    else
-      parse_pair(text);
+    if (line.is_comment()) return;
+    if (line.is_heading() && line.text.ends_with(']')) {
+      section_ = line.text.substr(1, line.text.size() - 2);
+      if (!section_.ends_with('.')) section_ += '.';
+    } else if (line.is_pair() && line.key.find('#') == std::string_view::npos) {
+      add_pair(line);
+    } else if (line.text.starts_with(kInclude)) {
+      include(std::string(trim(line.text.substr(kInclude.size()), kBlanksAndCr)));
+    } else {
+      refuse(line.text);
+    }
   }
 
  private:
@@ -86,29 +79,23 @@ class LineParser {
     list_.append(std::move(*included));
   }
 
-  // Passes only the key to Boost, which would treat any '#' in the value as a comment.
-  void parse_pair(const std::string& text) {
-    const std::size_t equals = std::min(text.find('='), text.size());
-    const std::string value(trim(text.substr(std::min(equals + 1, text.size())), kBlanksAndCr));
-    std::istringstream stream(section_ + '\n' + text.substr(0, equals + 1) + '\n');
-    try {
-      const auto parsed = po::parse_config_file(stream, po::options_description(), true);
-      for (const po::option& option : parsed.options) {
-        if (find_option(option.string_key) == nullptr)
-          add_error(unknown_key(option.string_key));
-        else
-          list_.settings.push_back({option.string_key, value, place()});
-      }
-    } catch (const po::error&) {
-      // Mosquitto writes "listener 1883", without '='.
-      const std::string first = text.substr(0, text.find(' '));
-      const bool is_mosquitto = std::ranges::count(kMosquittoKeys, first) > 0;
-      add_error(fmt::format(
-          "'{}' is neither key = value nor [section]{}", without_arguments(text),
-          is_mosquitto ? "; this looks like a mosquitto.conf: 'tandemqctl import mosquitto' "
-                         "translates it"
-                       : ""));
-    }
+  void add_pair(const KeyValueLine& line) {
+    const std::string key = section_ + std::string(line.key);
+    const ConfigOption* const option = find_option(key);
+    if (option == nullptr) return add_error(unknown_key(key));
+    list_.settings.push_back(
+        {key, std::string(takes_rules(*option) ? line.rule() : line.value()), place()});
+  }
+
+  void refuse(std::string_view text) {
+    // Mosquitto writes "listener 1883", without '='.
+    const std::string_view first = text.substr(0, text.find(' '));
+    const bool is_mosquitto = std::ranges::count(kMosquittoKeys, first) > 0;
+    add_error(fmt::format("'{}' is neither key = value nor [section]{}", without_arguments(text),
+                          is_mosquitto
+                              ? "; this looks like a mosquitto.conf: 'tandemqctl import mosquitto' "
+                                "translates it"
+                              : ""));
   }
 
   void add_error(const std::string& text) { list_.findings.push_back(error_at(place(), text)); }
@@ -117,7 +104,7 @@ class LineParser {
   std::string_view source_;
   const ReadIncluded& read_included_;
   SettingList& list_;
-  std::string section_;
+  std::string section_;  // The prefix of the keys, such as "limits.".
   std::size_t line_index_ = 0;
 };
 
@@ -184,7 +171,7 @@ SettingList parse_config_text(std::string_view text, std::string_view source,
                               const ReadIncluded& read_included) {
   SettingList list;
   LineParser parser(source, read_included, list);
-  while (!text.empty()) parser.parse(take_until(text, '\n'));
+  while (!text.empty()) parser.parse(KeyValueLine(take_until(text, '\n')));
   return list;
 }
 

@@ -4,6 +4,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
+#include "config/key_value.hpp"
 #include "config/url.hpp"
 #include "topic/name.hpp"
 
@@ -38,14 +39,13 @@ std::string unknown_key_error(const std::vector<SinkKey>& keys, std::string_view
   return fmt::format("the key is not known; did you mean {}?", quote(nearest->name));
 }
 
-Result<void> parse_line(const std::vector<SinkKey>& keys, std::string_view line) {
-  const std::size_t equals = line.find('=');
-  if (equals == std::string_view::npos) return failure(quote(line) + ": expected KEY = VALUE");
-  const std::string_view name = trim(line.substr(0, equals), kBlanksAndCr);
+Result<void> parse_line(const std::vector<SinkKey>& keys, const KeyValueLine& line) {
+  if (!line.is_pair()) return failure(quote(line.text) + ": expected KEY = VALUE");
+  const std::string_view name = line.key;
   const auto key = std::ranges::find(keys, name, &SinkKey::name);
   const std::string place = std::string(name) + ": ";
   if (key == keys.end()) return failure(place + unknown_key_error(keys, name));
-  const auto parsed = key->parse(trim(line.substr(equals + 1), kBlanksAndCr));
+  const auto parsed = key->parse(key->is_free_text ? line.free_text : line.value());
   return parsed ? Result<void>() : failure(place + parsed.error().text);
 }
 
@@ -61,6 +61,11 @@ SinkKey text_key(std::string_view name, std::string& field) {
           }};
 }
 
+SinkKey with_comments(SinkKey key) {
+  key.is_free_text = false;
+  return key;
+}
+
 Result<void> check_sink_filter(std::string_view text) {
   if (is_mqtt_utf8(text) && is_valid_filter(text) && !is_shared(text)) return {};
   return failure(quote(text) + " is not a topic filter, such as hall/# or +/temperature");
@@ -68,18 +73,18 @@ Result<void> check_sink_filter(std::string_view text) {
 
 std::string parse_sink_file(std::string_view text, const std::string& path,
                             std::vector<SinkKey> keys, SinkSettings& settings) {
-  keys.insert(keys.end(),
-              {{"broker", [&](std::string_view value) { return parse_broker(settings, value); }},
-               text_key("broker.ca", settings.ca),
-               text_key("broker.cert", settings.cert),
-               text_key("broker.key", settings.key),
-               text_key("broker.user", settings.user),
-               text_key("broker.password_file", settings.password_file),
-               text_key("broker.client_id", settings.client_id)});
+  keys.insert(
+      keys.end(),
+      {with_comments(
+           {"broker", [&](std::string_view value) { return parse_broker(settings, value); }}),
+       text_key("broker.ca", settings.ca), text_key("broker.cert", settings.cert),
+       text_key("broker.key", settings.key), text_key("broker.user", settings.user),
+       text_key("broker.password_file", settings.password_file),
+       text_key("broker.client_id", settings.client_id)});
   std::string errors;
   for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::string_view line = trim(take_until(text, '\n'), kBlanksAndCr);
-    if (line.empty() || line.front() == '#') continue;
+    const KeyValueLine line(take_until(text, '\n'));
+    if (line.is_comment()) continue;
     if (const auto parsed = parse_line(keys, line); !parsed)
       errors += fmt::format("{}:{}: {}\n", path, number, parsed.error().text);
   }

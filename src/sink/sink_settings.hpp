@@ -5,8 +5,7 @@
 // MQTT side.
 //
 // SinkSettings says how to reach the broker, and which session to open. In the file of a sink, each
-// line is KEY = VALUE. A '#' starts a comment only at the start of a line, because topic filters
-// contain it. Plain values and pure functions; any thread.
+// line is KEY = VALUE; see config/key_value.hpp. Plain values and pure functions; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -48,10 +47,14 @@ struct SinkSettings {
 struct SinkKey {
   std::string_view name;
   std::function<Result<void>(std::string_view value)> parse;
+  bool is_free_text = true;  // Whether the value extends to the end of the line, even after a '#'.
 };
 
 // Returns a key that stores its value, which must not be empty, in `field`.
 SinkKey text_key(std::string_view name, std::string& field);
+
+// Marks a key whose value cannot contain a '#', so that a comment may follow the value.
+SinkKey with_comments(SinkKey key);
 
 // Returns an error unless `text` is a topic filter that a sink can subscribe to.
 Result<void> check_sink_filter(std::string_view text);

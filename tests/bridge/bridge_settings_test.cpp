@@ -162,3 +162,10 @@ TEST_CASE("the text of a bridge has only the units that every version reads") {
   CHECK(all->front().keep_alive_s == 3'600);
   CHECK(all->front().text == head + "keep_alive_s = 3600\nmax_packet_size = 1024\n");
 }
+
+TEST_CASE("a comment may follow any line of a bridge except free text") {
+  const std::string texts = "address = mqtt://h\ntopic = # out 1\nuser = #u\npassword = a # b\n";
+  const auto all = tandemq::parse_bridges("[w] # x\n" + texts + "max_qos = 1 # y\n", "f", "c");
+  REQUIRE(all.has_value());
+  CHECK(all->front().text == "[w]\n" + texts + "max_qos = 1\n");
+}

@@ -49,6 +49,14 @@ TEST_CASE("a hash inside of a value is an error, not the end of the value") {
         "error: f:1: 'data#dir (hidden)' is neither key = value nor [section]\n");
 }
 
+TEST_CASE("a hash is a filter only where a rule needs one") {
+  for (const std::string key : {"ack", "queue_full", "mqtt.message_expiry"})
+    for (const char* rule : {"x topic #", "x topic a/#", "x topic topic", "x user topic", ""})
+      for (const char* comment : {"", " # all", "\t#", " # topic # = x\r"})
+        CHECK(file(key + " = " + rule + comment) == "f:1 " + key + "=" + rule + "\n");
+  CHECK(file("vip.command = run topic # c") == "f:1 vip.command=run topic\n");
+}
+
 TEST_CASE("a section stands before the keys that follow it") {
   CHECK(file("node.id = b\n[limits] # all\nmax_inflight = 3\n\n[mqtt]\nmax_qos = 1\n") ==
         "f:1 node.id=b\nf:3 limits.max_inflight=3\nf:6 mqtt.max_qos=1\n");

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <utility>
-#include <variant>
 
 namespace tandemq {
 namespace {
@@ -68,11 +67,7 @@ Finding unknown_variable(std::string_view name) {
 std::vector<std::string> values_in_variable(const ConfigOption& option, std::string_view value) {
   if (value == kEmptyValue) return {std::string()};
   if (!is_repeatable(option)) return {std::string(value)};
-  Config any;
-  const ConfigField field = option.field(any);
-  if (std::holds_alternative<std::vector<std::string>*>(field) ||
-      std::holds_alternative<std::vector<ListenerConfig>*>(field))
-    return split_words(value);
+  if (!takes_rules(option)) return split_words(value);
   std::vector<std::string> rules;
   for (const std::string_view line : split_lines(value))
     if (!trim(line).empty()) rules.emplace_back(trim(line));

@@ -284,6 +284,13 @@ bool is_repeatable(const ConfigOption& option) {
   return std::visit([](auto* field) { return kIsList<decltype(field)>; }, option.field(any));
 }
 
+bool takes_rules(const ConfigOption& option) {
+  Config any;
+  const ConfigField field = option.field(any);
+  return is_repeatable(option) && !std::holds_alternative<std::vector<std::string>*>(field) &&
+         !std::holds_alternative<std::vector<ListenerConfig>*>(field);
+}
+
 std::vector<std::string> values_of(const Config& config, const ConfigOption& option) {
   return std::visit(Getter{option.range}, field_of(config, option));
 }

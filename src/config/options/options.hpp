@@ -71,6 +71,8 @@ bool is_ambiguous_zero(const ConfigOption& option, std::string_view value);
 std::string ambiguous_zero_error(std::string_view key);
 void clear_value(Config& config, const ConfigOption& option);  // Restores the default.
 bool is_repeatable(const ConfigOption& option);
+// Returns whether the values are rules of several words, such as "block topic a/#".
+bool takes_rules(const ConfigOption& option);
 // Copies the option's value from one Config to the other.
 void copy_value(const Config& from, Config& to, const ConfigOption& option);
 

@@ -5,6 +5,7 @@
 #include "base/utf8.hpp"
 #include "config/config.hpp"
 #include "config/host_port.hpp"
+#include "config/key_value.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -154,10 +155,13 @@ Result<Settings> parse_settings(std::string_view text, const std::string& path) 
   };
   std::string errors = parse_sink_file(
       text, path,
-      {key("kafka", parse_servers), text_key("kafka.settings_file", settings.settings_file),
-       key("site", parse_site), key("out", parse_out),
-       choice_key("out.delivery", settings.exactly_once, "exactly_once", "at_least_once"),
-       key("in", parse_in), choice_key("in.start", settings.from_earliest, "earliest", "latest")},
+      {with_comments(key("kafka", parse_servers)),
+       text_key("kafka.settings_file", settings.settings_file),
+       with_comments(key("site", parse_site)), key("out", parse_out),
+       with_comments(
+           choice_key("out.delivery", settings.exactly_once, "exactly_once", "at_least_once")),
+       key("in", parse_in),
+       with_comments(choice_key("in.start", settings.from_earliest, "earliest", "latest"))},
       settings.session);
   if (!errors.empty()) return failure(errors);
   for (const std::string& error : check_whole(settings)) errors += path + ": " + error + "\n";
@@ -225,16 +229,15 @@ Result<void> check_mqtt_topic(const Settings& settings, std::string_view mqtt_to
 Result<Properties> parse_properties(std::string_view text, const std::string& path) {
   Properties properties;
   for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::string_view line = trim(take_until(text, '\n'), kBlanksAndCr);
-    if (line.empty() || line.front() == '#') continue;
-    const std::size_t equals = line.find('=');
-    const std::string_view name = trim(line.substr(0, equals));
-    if (equals == std::string_view::npos || name.empty() || !is_alphanumeric_or("._", name))
+    const KeyValueLine line(take_until(text, '\n'));
+    if (line.is_comment()) continue;
+    const std::string_view name = line.key;
+    if (!line.is_pair() || name.empty() || !is_alphanumeric_or("._", name))
       return failure("{}:{}: expected KEY=VALUE", path, number);
     // librdkafka also accepts the settings of topics with this prefix.
     if (std::ranges::count(kFixedProperties, name.substr(name.starts_with("topic.") ? 6 : 0)) > 0)
       return failure("{}:{}: tandemq-kafka sets {} itself; remove the line", path, number, name);
-    properties.emplace_back(name, trim(line.substr(equals + 1)));
+    properties.emplace_back(name, line.free_text);
   }
   return properties;
 }

@@ -49,7 +49,8 @@ Result<PostgresqlSettings> parse_postgresql_settings(std::string_view text,
        text_key("database", settings.database),
        text_key("database.password_file", settings.database_password_file),
        {"database.table", [&](std::string_view value) { return parse_table(settings, value); }},
-       {"database.batch", [&](std::string_view value) { return parse_batch(settings, value); }}},
+       with_comments({"database.batch",
+                      [&](std::string_view value) { return parse_batch(settings, value); }})},
       session);
   if (!errors.empty()) return failure(errors);
   if (session.topics.empty()) session.topics.emplace_back("#");
