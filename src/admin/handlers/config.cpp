@@ -50,7 +50,8 @@ Result<RowSource> show_config(const AdminContext& admin, const Json& arguments) 
     const bool overrides = place != sources->own->places.end() && scope_of(option) == "shared" &&
                            values_of(*sources->own, option) != values_of(sources->active, option);
     if (overrides) row["overrides"] = place->second;
-    if (value == default_value && !overrides && arguments.value("changed", false)) continue;
+    const bool only_if_changed = arguments.value("changed", false) || !option.is_listed;
+    if (value == default_value && !overrides && only_if_changed) continue;
     const std::string refusal = setting_refusal(*sources->own, option);
     row.update({{"default", default_value},
                 {"changed", value != default_value},

@@ -51,6 +51,7 @@ struct ConfigOption {
   ConfigRange range;
   Reload reload;                 // When a changed value takes effect.
   std::string_view description;  // The text for the sample file and the manual page.
+  bool is_listed = true;         // False for a setting that exists only for tests and benchmarks.
 };
 
 // Returns all options in the order of the sample file.

@@ -80,7 +80,8 @@ constexpr ConfigOption kNodeOptions[] = {
     {"threads.net_always", [](Config& c) -> ConfigField { return &c.threads_net_always; }, any(),
      kAfterRestart,
      "Whether the network threads serve client connections even when the load is low. This costs "
-     "more CPU time on a quiet broker."},
+     "more CPU time on a quiet broker.",
+     kUnlisted},
     {"log.level", [](Config& c) -> ConfigField { return &c.log_level; }, words(kLogLevels), kLive,
      "The lowest severity that is logged."},
 

@@ -18,6 +18,7 @@ namespace options_rows {
 
 inline constexpr auto kLive = ConfigOption::Reload::live;
 inline constexpr auto kAfterRestart = ConfigOption::Reload::after_restart;
+inline constexpr bool kUnlisted = false;  // See ConfigOption::is_listed.
 
 inline constexpr std::uint64_t kKilo = 1'024;
 inline constexpr std::uint64_t kMega = kKilo * kKilo;

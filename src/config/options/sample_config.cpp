@@ -70,6 +70,7 @@ void append_man_entry(const ConfigOption& option, std::string& page) {
 std::string sample_config() {
   std::string text(kSampleHead);
   for (const ConfigOption& option : config_options()) {
+    if (!option.is_listed) continue;
     text += '\n';
     for (const std::string& line : wrapped(option.description, kCommentWidth))
       text += fmt::format("# {}\n", line);
@@ -107,7 +108,8 @@ std::string config_man_page() {
       "On SIGHUP, tandemqd rereads the file, applies what it can, and logs what needs a restart.\n"
       ".SH KEYS\n"
       "Each key is shown with its default.\n";
-  for (const ConfigOption& option : config_options()) append_man_entry(option, page);
+  for (const ConfigOption& option : config_options())
+    if (option.is_listed) append_man_entry(option, page);
   page += ".SH SEE ALSO\n.BR tandemqd (8)\n";
   return page;
 }
@@ -115,7 +117,7 @@ std::string config_man_page() {
 std::string key_list() {
   std::string text;
   for (const ConfigOption& option : config_options())
-    text += fmt::format("  --{}={}\n", option.key, default_of(option));
+    if (option.is_listed) text += fmt::format("  --{}={}\n", option.key, default_of(option));
   return text;
 }
 

@@ -44,7 +44,7 @@ TEST_CASE("the sample changes nothing") {
 
 TEST_CASE("the sample with every key in force is the default") {
   const SettingList list = parse_config_text(uncommented(sample_config()), "sample");
-  CHECK(list.settings.size() == config_options().size());
+  CHECK(list.settings.size() == config_options().size() - 1);  // threads.net_always is unlisted.
   const LoadedConfig loaded = make_config(list, {});
   CHECK(report_of(loaded.findings).empty());
   CHECK(compare({}, loaded.config).empty());
@@ -58,8 +58,8 @@ TEST_CASE("no line of the sample is longer than 100 characters") {
 TEST_CASE("the list of keys has a line for each") {
   const std::string list = key_list();
   for (const ConfigOption& option : config_options())
-    CHECK(list.find("  --" + std::string(option.key) + "=" + default_of(option) + "\n") !=
-          std::string::npos);
+    CHECK((list.find("  --" + std::string(option.key) + "=" + default_of(option) + "\n") !=
+           std::string::npos) == option.is_listed);
 }
 
 }  // namespace tandemq
