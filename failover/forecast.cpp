@@ -30,7 +30,7 @@ std::string describe_delay(Milliseconds timeout, FailoverPolicy policy) {
 }
 
 constexpr const char* kNoWitness =
-    "the witness does not respond: 'tandemqctl witness show' says why";
+    "the witness does not respond: 'tandemqctl status --all' says why";
 
 Forecast forecast_listed_standby(const Facts& facts, const Settings& settings) {
   if (!facts.witness.responds)
@@ -94,7 +94,7 @@ Forecast forecast_claiming(const Settings& settings) {
 }
 
 constexpr const char* kWithoutWitness =
-    "This node sees no primary, and the witness does not respond: 'tandemqctl witness show' says "
+    "This node sees no primary, and the witness does not respond: 'tandemqctl status --all' says "
     "why.";
 
 // Explains the wait of a node with replication.nodes. Returns nothing if the reason is the same as
@@ -111,7 +111,7 @@ std::optional<std::string> start_wait_reason(const Facts& facts, const Settings&
            "promote --force' makes this node the primary.";
   }
   if (witness.empty && witness.full)
-    return "The witness takes no writes, so the pair cannot start. See 'tandemqctl witness show'.";
+    return "The witness takes no writes, so the pair cannot start. See 'tandemqctl status --all'.";
   if (settings.witness && !witness.responds && !witness.empty) return kWithoutWitness;
   if (!eligibility.can_serve)
     return std::string(describe(PromotionBlocker::cannot_serve)) + " Run 'tandemqctl doctor'.";

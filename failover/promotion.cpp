@@ -51,7 +51,7 @@ PromotionStep next_step(const PromotionView& view) {
   if (view.has_time) return {Kind::wait};
   return refuse_promotion(
       "This node is not the primary yet: the witness has not responded. It becomes primary as soon "
-      "as the witness agrees: see 'tandemqctl witness show'.");
+      "as the witness agrees: see 'tandemqctl status --all'.");
 }
 
 }  // namespace tandemq::failover

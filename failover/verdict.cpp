@@ -102,9 +102,9 @@ Blocker blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
   if (!leads && !faults.listeners.empty()) return with_remedy(faults.listeners, kRunDoctor);
   if (Blocker found = address_blocker(leads, facts, faults); !found.text.empty()) return found;
   if (!leads && settings.witness && facts.witness.empty)
-    return {"the witness has no record of the pair. Run 'tandemqctl witness show' on that node"};
+    return {"the witness has no record of the pair. Run 'tandemqctl status --all' on that node"};
   if (!leads && settings.witness && !facts.witness.responds)
-    return {"the witness does not respond to it. Run 'tandemqctl witness show' on that node"};
+    return {"the witness does not respond to it. Run 'tandemqctl status --all' on that node"};
   if (facts.has_gateways && reach_of(facts, settings, now) != Reach::gateway)
     return {
         "no failover.gateway responds to its pings. Check its network, or name a gateway that "
@@ -123,7 +123,7 @@ Blocker blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
         "command on both nodes",
         Blocker::Kind::vip};
   if (settings.witness && !facts.witness.may_claim)
-    return {"the witness does not list it as in sync. Run 'tandemqctl witness show'",
+    return {"the witness does not list it as in sync. Run 'tandemqctl status --all'",
             Blocker::Kind::unlisted};
   if (settings.witness || settings.policy == FailoverPolicy::manual) return {};
   const Forecast forecast = forecast_of(role, facts, settings, now);

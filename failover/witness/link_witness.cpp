@@ -117,7 +117,7 @@ void LinkWitness::on_closed(const std::string& why, bool refused) {
     return fail("the program on that port does not respond as a witness of this version");
   fail(
       "it does not accept the key of this pair. If it was reinstalled, or the pair's secret has "
-      "changed, run 'tandemqctl pair add-witness' again");
+      "changed, run 'tandemqctl pair add witness' again");
 }
 
 void LinkWitness::fail(const std::string& why) {

@@ -17,7 +17,7 @@ constexpr Milliseconds kProgressInterval = 60s;
 
 const std::string kNoRecord =
     "The witness has no record of this cluster: 'tandemqctl witness init' on the node that is to "
-    "become primary writes the first one, 'tandemqctl witness repair' one that was lost";
+    "become primary writes the first one, or one that was lost";
 
 const std::string kNoRecordYet =
     "The witness has no record of this cluster yet: the nodes write one when both are running";

@@ -24,7 +24,7 @@ inline constexpr Milliseconds kRenewalValidity = 800ms;
 inline constexpr Milliseconds kClaimDelay = 900ms;
 
 inline constexpr const char* kWitnessNotSet =
-    "There is no witness: 'tandemqctl pair add-witness' adds one.";
+    "There is no witness: 'tandemqctl pair add witness' adds one.";
 inline constexpr const char* kForeignRecord =
     "The witness has the record of another pair, or of an earlier one, with the same name or "
     "cluster.id. Use another witness. If no pair uses the record any more, delete it as "

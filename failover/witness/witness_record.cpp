@@ -90,7 +90,7 @@ bool is_pair(const WitnessRecord& record) {
 
 std::string damaged_text(const std::string& what) {
   return fmt::format(
-      "The record at the witness is damaged: {}. `tandemqctl witness repair` writes a new one.",
+      "The record at the witness is damaged: {}. `tandemqctl witness init` writes a new one.",
       what);
 }
 

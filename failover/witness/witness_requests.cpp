@@ -81,7 +81,7 @@ Result<void> WitnessRequests::establish(const Eligibility& eligibility,
   if (!protocol_.knows_entry())
     return failure("The witness has not responded yet: " + protocol_.error());
   if (protocol_.entry().record)
-    return failure("The witness has a record of this cluster; 'tandemqctl witness show' shows it.");
+    return failure("The witness has a record of this cluster; 'tandemqctl status --all' shows it.");
   if (eligibility.follows) return failure("A primary is connected: do this there.");
   const Term term = traits_of(machine_.role()).leads ? protocol_.ours() : eligibility.term_seen;
   WitnessRecord record = first_record(protocol_.us(), term, mode_);

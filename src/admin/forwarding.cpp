@@ -4,6 +4,7 @@
 #include "admin/commands/command.hpp"
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
+#include "config/renames.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -15,9 +16,28 @@
 namespace tandemq {
 namespace {
 
+// Requests between the nodes keep the names of version 1.0, which either node may still run.
+constexpr std::string_view kOldNamesInRequests[] = {"bridge remove", "token create", "token revoke",
+                                                    "trace start"};
+
+std::string_view current_command_name(std::string_view command) {
+  const Rename* const row = find_rename(NameKind::command, command);
+  return row == nullptr || find_command(command) != nullptr ? command : row->new_name;
+}
+
+void rename_argument(Json& arguments, const char* from, const char* to) {
+  if (!arguments.contains(from)) return;
+  Json value = arguments[from];
+  arguments.erase(from);
+  arguments[to] = std::move(value);
+}
+
 // ---------------------------------------------------------------- the standby
 
-PartedText request_of(std::string_view command, const Json& arguments, const AdminCall& caller) {
+PartedText request_of(std::string_view command, Json arguments, const AdminCall& caller) {
+  for (const std::string_view old : kOldNamesInRequests)
+    if (current_command_name(old) == command) command = old;
+  if (command == "queue list") rename_argument(arguments, "limit", "top");
   Json head{{"command", command}, {"user", caller.user}, {"console", caller.console}};
   if (caller.role) head["role"] = name(*caller.role);
   if (caller.peer) {
@@ -48,6 +68,21 @@ Result<Json> forward_for_record(CommandForwarder& forwarder, std::string_view co
   return std::move((*page)["record"]);
 }
 
+// A primary of version 1.0 needs three commands for the record of `clients show`.
+Result<Json> forward_for_whole_record(CommandForwarder& forwarder, std::string_view command,
+                                      const Json& arguments, const AdminCall& caller) {
+  if (command != "clients show") return forward_for_record(forwarder, command, arguments, caller);
+  Result<Json> record = forward_for_record(forwarder, "sessions show", arguments, caller);
+  if (!record || record->contains("max_bytes")) return record;
+  for (const char* const rest : {"queue show", "clients show"}) {
+    Result<Json> fields = forward_for_record(forwarder, rest, arguments, caller);
+    if (!fields) return fields;
+    record->update(*fields);
+    if (!record->value("connected", false)) break;
+  }
+  return record;
+}
+
 Result<RowSource> forward_for_rows(CommandForwarder& forwarder, std::string_view command,
                                    const Json& arguments, const AdminCall& caller) {
   const auto stream = std::make_shared<CommandForwarder::Stream>(forwarder);
@@ -69,7 +104,7 @@ Result<RowSource> forward_for_rows(CommandForwarder& forwarder, std::string_view
 // ---------------------------------------------------------------- the primary
 
 void name_caller(const Json& head, AdminCall& call) {
-  call.command = excerpt(text_of(head, "command"));
+  call.command = excerpt(current_command_name(text_of(head, "command")));
   call.user = excerpt(text_of(head, "user"));
   call.console = excerpt(text_of(head, "console"));
   // A standby of an earlier version sends no role, and has refused the changes of its viewers.
@@ -99,6 +134,9 @@ Result<Json> execute_forwarded(const CommandHandlers& handlers, std::string_view
   name_caller(*head, call);
   const auto command = find_forwarded(call);
   if (!command) return tl::unexpected(command.error());
+  if (call.command == "clients list" && arguments->contains("top"))
+    arguments->emplace("sort", "queued");
+  rename_argument(*arguments, "top", "limit");
   if (const auto checked = check_arguments(**command, *arguments); !checked) {
     call.error = kInvalidForAudit;
     return tl::unexpected(checked.error());
@@ -130,7 +168,7 @@ Result<Json> execute_forwarded(const CommandHandlers& handlers, std::string_view
 
 CommandForwarding forwarding_through(CommandForwarder& forwarder) {
   return {[&forwarder] { return forwarder.is_active(); },
-          std::bind_front(forward_for_record, std::ref(forwarder)),
+          std::bind_front(forward_for_whole_record, std::ref(forwarder)),
           std::bind_front(forward_for_rows, std::ref(forwarder))};
 }
 

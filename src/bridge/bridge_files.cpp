@@ -57,7 +57,8 @@ ClientTlsFiles tls_files_of(const BridgeSettings& settings, const BridgeAddress&
 
 Result<void> check_stored_secrets(const BridgeSettings& settings) {
   if (settings.password == kStoredSecret || settings.tls_key == kStoredSecret)
-    return failure("only 'tandemqctl bridge apply' accepts {} in place of a secret", kStoredSecret);
+    return failure("only 'tandemqctl config apply --bridges' accepts {} in place of a secret",
+                   kStoredSecret);
   if (settings.tls_ca.empty() && settings.tls_cert.empty()) return {};
   return make_client_context(tls_files_of(settings, {})).map([](const auto&) {});
 }

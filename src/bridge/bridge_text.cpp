@@ -89,7 +89,7 @@ Result<void> check_files_of_draft(const BridgeSettings& draft, const BridgeSetti
   const auto refuse = [](const char* keys, const char* instead) {
     return failure(
         "{}: a file of the node stays in use only while the address and the CA are unchanged. {}, "
-        "or run 'tandemqctl bridge apply' on the node.",
+        "or run 'tandemqctl config apply --bridges' on the node.",
         keys, instead);
   };
   if (!draft.password_file.empty() &&

@@ -4,6 +4,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/units.hpp"
+#include "config/renames.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -103,7 +104,7 @@ std::string nearest_command(const std::vector<std::string>& positional) {
 // Returns the longest command that the first words name, and removes them. Returns null if there is
 // none.
 const Command* take_name(std::vector<std::string>& positional) {
-  constexpr std::ptrdiff_t kNameWordsMax = 3;
+  constexpr std::ptrdiff_t kNameWordsMax = 2;
   for (auto count = std::min(std::ssize(positional), kNameWordsMax); count > 0; --count) {
     const Command* command =
         find_command(join(std::span(positional.begin(), positional.begin() + count), " "));
@@ -156,7 +157,7 @@ std::string nearest_option(const Command& command, std::string_view typed) {
 
 Result<void> apply_option(Request& request, const Option& option) {
   const CommandArgument* const argument = option_named(*request.command, option.name);
-  const std::string name(request.command->name);
+  const std::string name(typed_name(*request.command));
   if (argument == nullptr)
     return failure("'{}' has no option --{}.{}", name, option.name,
                    nearest_option(*request.command, option.name));
@@ -212,6 +213,43 @@ Result<void> check(const Request& request) {
   return check_arguments(*request.command, request.arguments, ArgumentSource::command_line);
 }
 
+// Fails with the new name if the words begin with an old command.
+Result<void> check_not_renamed(const std::vector<std::string>& positional) {
+  std::string typed;
+  for (const std::string& word : positional) {
+    if (typed.empty() && word == "help") continue;
+    typed += typed.empty() ? word : " " + word;
+    if (std::string error = old_command_error(typed); !error.empty())
+      return failure(std::move(error));
+  }
+  return {};
+}
+
+// Returns the form of `command` that a flag selects, and removes that flag; or else `command`.
+// Fails if an option is old, or belongs to another form.
+Result<const Command*> take_form(const Command& command, std::vector<Option>& options) {
+  const auto forms = forms_of(command);
+  const Command* chosen = &command;
+  const auto selector = std::ranges::find_if(options, [&](const Option& given) {
+    return !given.value && forms.contains("--" + given.name);
+  });
+  if (selector != options.end()) {
+    chosen = forms.at("--" + selector->name);
+    options.erase(selector);
+  }
+  for (const Option& option : options) {
+    if (option_named(*chosen, option.name) != nullptr) continue;
+    if (const Rename* old = find_rename(NameKind::option, "--" + option.name, typed_name(*chosen)))
+      return failure("{} is now {}. Usage: tandemqctl {}", old->old_name, old->new_name,
+                     usage_of(*chosen));
+    for (const auto& form : forms)
+      if (option_named(*form.second, option.name) != nullptr)
+        return failure("--{} needs {}. Usage: tandemqctl {}", option.name, form.first,
+                       usage_of(*form.second));
+  }
+  return chosen;
+}
+
 // Extracts the options that are common to all commands.
 Request take_common_options(std::vector<Option>& options) {
   Request request;
@@ -245,6 +283,8 @@ Result<Request> parse_request(const std::vector<std::string>& words) {
     for (const Option& option : parts->options) request.verbose |= option.name == "verbose";
     return request;
   }
+  if (const auto current = check_not_renamed(positional); !current)
+    return tl::unexpected(current.error());
   if (asks_help || (!positional.empty() && positional.front() == "help")) {
     if (!asks_help) positional.erase(positional.begin());
     request.action = Request::Action::help;
@@ -253,7 +293,8 @@ Result<Request> parse_request(const std::vector<std::string>& words) {
     request.topic = command != nullptr ? std::string(command->name) : join(positional, " ");
     return request;
   }
-  const Result<const Command*> command = take_command(positional);
+  Result<const Command*> command = take_command(positional);
+  if (command) command = take_form(**command, parts->options);
   if (!command) return tl::unexpected(command.error());
   request.command = *command;
   expand_short_limit(**command, positional, parts->options);

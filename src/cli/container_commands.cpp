@@ -34,24 +34,24 @@ constexpr HostCommand kHostCommands[] = {
      nullptr, "Run 'kubectl rollout restart statefulset NAME'"},
     {"pair create", kPairInstead, nullptr, kChartInstead},
     {"pair join", kPairInstead, nullptr, kChartInstead},
-    {"pair replace", "Start a container with the lost node's settings and an empty volume", nullptr,
-     "Delete the lost pod and its PersistentVolumeClaim"},
+    {"pair add node", "Start a container with the lost node's settings and an empty volume",
+     nullptr, "Delete the lost pod and its PersistentVolumeClaim"},
     {"pair leave",
      "Stop both nodes. Run this container once with --make-single and without replication.nodes, "
      "then recreate it without either"},
-    {"pair add-follower", kFollowerInstead},
+    {"pair add follower", kFollowerInstead},
     {"pair set address", "Change replication.nodes, and recreate both containers"},
     {"pair set network", "Change replication.nodes, and recreate both containers"},
     {"pair set gateway",
      "Change failover.gateway, and recreate both containers, the standby first"},
-    {"pair add-witness", kAddWitnessInstead, nullptr, kLeaseInstead},
+    {"pair add witness", kAddWitnessInstead, nullptr, kLeaseInstead},
     {"witness add", kAddWitnessInstead, nullptr, kLeaseInstead},
-    {"pair remove-witness", kRemoveWitnessInstead, nullptr, kWitnessNeeded},
-    {"witness remove", kRemoveWitnessInstead, nullptr, kWitnessNeeded},
+    {"witness delete --both", kRemoveWitnessInstead, nullptr, kWitnessNeeded},
+    {"witness delete", kRemoveWitnessInstead, nullptr, kWitnessNeeded},
     {"witness apply", kAddWitnessInstead, nullptr, kLeaseInstead},
     {"vip add", "Change vip.address, and recreate the containers of both nodes, the standby first",
      nullptr, "Clients reach the primary through the Service of vip.kubernetes_service"},
-    {"vip remove",
+    {"vip delete",
      "Change vip.address, and recreate the containers of both nodes, the standby first", nullptr,
      "Clients reach the primary through the Service of vip.kubernetes_service"},
     {"site follow", "Recreate the container with follower.of in place of the settings of its pair"},
@@ -71,10 +71,12 @@ constexpr HostCommand kHostCommands[] = {
 
 Result<void> check_platform_supports(std::string_view command, const Json& arguments) {
   if (!in_container()) return {};
+  std::string words(command);
+  if (arguments.contains("part")) words += " " + text_of(arguments, "part");
   for (const HostCommand& one : kHostCommands) {
-    if (one.name != command || (one.exempting != nullptr && arguments.contains(one.exempting)))
+    if (one.name != words || (one.exempting != nullptr && arguments.contains(one.exempting)))
       continue;
-    return failure("'{}' does not work in a container. {}.", command,
+    return failure("'{}' does not work in a container. {}.", words,
                    platform() == Platform::kubernetes ? one.in_kubernetes : one.instead);
   }
   return {};

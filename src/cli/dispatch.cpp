@@ -196,8 +196,15 @@ int run_store(const AdminClient& client, const Request& request) {
 }
 
 int run_config_history(const AdminClient& client, const Request& request) {
-  return request.arguments.contains("data_dir") ? run_offline_config(request)
-                                                : run_on_broker(client, request, request.arguments);
+  const bool shows_changes = request.arguments.contains("version");
+  if (request.arguments.contains("data_dir"))
+    return shows_changes ? print_usage_error("VERSION and --data-dir exclude each other.")
+                         : run_offline_config(request);
+  if (!shows_changes || request.json) return run_on_broker(client, request, request.arguments);
+  const auto rows = client.ask_rows("config history", request.arguments);
+  if (!rows) return print_error(rows.error());
+  for (const Json& row : *rows) print_text(sanitize_lines(text_of(row, "change") + "\n"));
+  return kExitOk;
 }
 
 // Runs a command that adds a machine to a pair or removes it, and then the checks of `doctor`.
@@ -212,6 +219,12 @@ int run_setup(const AdminClient& client, const Request& request) {
   return kExitOk;
 }
 
+int run_pair_add(const AdminClient& client, const Request& request) {
+  const std::string part = text_of(request.arguments, "part");
+  if (part == "node") return run_pair_create(client, request);
+  return part == "witness" ? run_add_witness(client, request) : run_add_follower(client, request);
+}
+
 template <ChangePlanner plan>
 int run_change(const AdminClient& client, const Request& request) {
   return run_node_change(client, request, plan);
@@ -220,9 +233,9 @@ int run_change(const AdminClient& client, const Request& request) {
 // A witness has no admin socket, so tandemqctl itself says how it is.
 bool asks_witness_machine(const Request& request, const AdminClient& client) {
   const std::string_view name = request.command->name;
-  return (name == "status" || name == "health" || name == "doctor" || name == "witness show") &&
-         request.socket.empty() && !request.arguments.contains("config") &&
-         is_missing(client.socket_path()) && is_witness_machine();
+  return (name == "status" || name == "health" || name == "doctor") && request.socket.empty() &&
+         !request.arguments.contains("config") && is_missing(client.socket_path()) &&
+         is_witness_machine();
 }
 
 struct CliCommand {
@@ -239,29 +252,24 @@ constexpr CliCommand kCliCommands[] = {
     {"console", run_console},
     {"admin add", run_admin_change},
     {"admin set", run_admin_change},
-    {"token create", run_token_create},
+    {"token add", run_token_create},
     {"alert set", run_alert_set},
     {"drill", run_drill},
     {"restart", run_restart},
     {"fence", run_fence},
     {"pair create", run_setup<run_pair_create>},
-    {"pair replace", run_setup<run_pair_create>},
+    {"pair add", run_setup<run_pair_add>},
     {"pair join", run_setup<run_pair_join>},
-    {"pair add-follower", run_setup<run_add_follower>},
-    {"pair add-witness", run_setup<run_add_witness>},
     {"pair remove-witness", run_setup<run_remove_witness>},
-    {"pair witness-key", run_witness_key},
+    {"pair key", run_pair_key},
     {"pair leave", run_setup<run_pair_leave>},
     {"pair plan", run_pair_plan},
-    {"pair follower-key", run_follower_key},
-    {"pair set address", run_change<plan_set_address>},
-    {"pair set network", run_change<plan_set_network>},
-    {"pair set gateway", run_change<plan_set_gateway>},
+    {"pair set", run_change<plan_pair_set>},
     {"witness add", run_change<plan_witness_add>},
-    {"witness remove", run_change<plan_witness_remove>},
+    {"witness delete", run_change<plan_witness_remove>},
     {"witness apply", run_witness_apply},
     {"vip add", run_change<plan_vip>},
-    {"vip remove", run_change<plan_vip>},
+    {"vip delete", run_change<plan_vip>},
     {"site follow", run_site_follow},
     {"site switchover", run_site_switchover},
     {"keepalived-config", run_keepalived_config},
@@ -322,7 +330,7 @@ CliHandler find_cli_handler(std::string_view command) {
 }
 
 int run_command(Request request) {
-  if (auto supported = check_platform_supports(request.command->name, request.arguments);
+  if (auto supported = check_platform_supports(typed_name(*request.command), request.arguments);
       !supported)
     return print_error(supported.error());
   request.now = wall_time();

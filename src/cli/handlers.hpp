@@ -20,7 +20,7 @@ int run_pair_create(const AdminClient& client, const Request& request);
 int run_pair_join(const AdminClient& client, const Request& request);
 int run_pair_leave(const AdminClient& client, const Request& request);
 int run_pair_plan(const AdminClient& client, const Request& request);
-int run_follower_key(const AdminClient& client, const Request& request);
+int run_pair_key(const AdminClient& client, const Request& request);
 int run_add_follower(const AdminClient& client, const Request& request);
 int run_site_follow(const AdminClient& client, const Request& request);
 int run_site_switchover(const AdminClient& client, const Request& request);

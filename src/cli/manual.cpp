@@ -94,7 +94,8 @@ constexpr std::string_view kManTail =
     "tandemqctl clients list\n"
     "tandemqctl subscribe \\(aq#\\(aq\n"
     "tandemqctl drops \\-\\-client meter\\-7 \\-\\-follow\n"
-    "tandemqctl \\-\\-json sessions list | jq \\(aqselect(.queued > 1000) | .client\\(aq\n"
+    "tandemqctl \\-\\-json clients list \\-\\-sessions |\n"
+    "  jq \\(aqselect(.queued > 1000) | .client\\(aq\n"
     "tandemqctl backup schedule /mnt/nas/mq \\-\\-keep=7d,4w\n"
     "tandemqctl backup create /mnt/nas/monday.tar\n"
     "tandemqctl backup restore /mnt/nas/monday.tar \\-\\-replace \\e\n"
@@ -133,6 +134,7 @@ std::string details_of(const Command& command) {
                   wrap(command.description, kHelpColumns));
   for (const CommandArgument& argument : command.arguments)
     if (!argument.api_only) text += help_row(name_of(argument), argument.description, 20);
+  for (const auto& form : forms_of(command)) text += "\n" + details_of(*form.second);
   return text;
 }
 
@@ -153,6 +155,9 @@ std::string man_entry(const Command& command) {
   std::string arguments;
   for (const CommandArgument& argument : command.arguments)
     if (!argument.api_only) arguments += item(name_of(argument), argument.description);
+  // A form is listed among the options of its command, followed by its own arguments.
+  if (!command.typed_as.empty()) return item(usage_of(command), command.description) + arguments;
+  for (const auto& form : forms_of(command)) arguments += man_entry(*form.second);
   return item(usage_of(command), command.description) +
          (arguments.empty() ? "" : fmt::format(".RS\n{}.RE\n", arguments));
 }
@@ -179,7 +184,7 @@ std::string man_page() {
   std::string page(kManHead);
   for (const GroupHelp& group : kGroups) {
     page += fmt::format(".SS {} ({})\n", group.title, group.name);
-    for (const Command& command : commands())
+    for (const Command& command : public_commands())
       if (command.group == group.group) page += man_entry(command);
   }
   return page.append(kManTail);

@@ -266,7 +266,7 @@ class Checker {
           "followers");
     if (follower.of.empty()) return;
     const std::string remedy =
-        "set follower.key_file to a file with the output of 'tandemqctl pair follower-key'";
+        "set follower.key_file to a file with the output of 'tandemqctl pair key follower'";
     if (!config_.replication.secret_file.empty())
       warning(fmt::format(
           "follower.of and replication.secret_file are set: with the secret of the pair, this "

@@ -95,7 +95,7 @@ Result<std::vector<std::string>> read_follower_keys(const std::string& path) {
     key = decode_base64(key).value_or("");
     if (key.size() != kFollowerKeySize)
       return failure(
-          "'{}' does not hold a follower key: run 'tandemqctl pair follower-key' on a node of the "
+          "'{}' does not hold a follower key: run 'tandemqctl pair key follower' on a node of the "
           "pair and copy its output",
           path);
   }

@@ -108,7 +108,7 @@ export const board = new DashboardBuilder('tandemq')
   .withPanel(chart('Messages to clients', '', 'mps',
     ['QoS {{qos}}', total('tandemq_messages_sent_total', 'pair, qos')])
     .stacking(new StackingConfigBuilder().mode(StackingMode.Normal)))
-  .withPanel(chart('Waiting messages', 'To see the clients, run: tandemqctl queue list', 'short',
+  .withPanel(chart('Waiting messages', 'To see the clients, run: tandemqctl clients list --queues', 'short',
     ['all queues', one('tandemq_queued_messages')],
     ['deepest queue', one('tandemq_deepest_queue_messages')]))
   .withPanel(chart('Messages not delivered', 'To see clients and topics, run: tandemqctl drops',

@@ -121,7 +121,7 @@ std::vector<std::string> bridge_losses(const BrokerContext& context,
   }
   for (const BridgeSet& bridge : unwanted(state, wanted))
     lines.push_back(fmt::format(
-        "bridge '{}': stopped; messages wait for it until you run: tandemqctl bridge remove {}",
+        "bridge '{}': stopped; messages wait for it until you run: tandemqctl bridge delete {}",
         bridge.name, shell_argument(bridge.name)));
   return lines;
 }

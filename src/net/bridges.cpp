@@ -281,7 +281,7 @@ void Bridges::report_orphans(const State& state) const {
     if (!bridge.settings.empty() || session == nullptr) continue;
     callbacks_.warn(
         fmt::format("this broker no longer has the bridge '{}', and {} messages wait for it. To "
-                    "delete them, run: tandemqctl bridge remove --force {}",
+                    "delete them, run: tandemqctl bridge delete --force {}",
                     name, session->outgoing.size(), shell_argument(name)));
   }
 }

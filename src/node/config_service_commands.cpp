@@ -224,7 +224,7 @@ Result<void> check_mail_server(const std::vector<ItemEdit>& edits, const AlertCo
     return {};
   return failure(
       "The mail server has changed, so enter its password again, on the page Alerts or with "
-      "'alert set'.");
+      "'config set --alerts'.");
 }
 
 }  // namespace
@@ -232,8 +232,10 @@ Result<void> check_mail_server(const std::vector<ItemEdit>& edits, const AlertCo
 Result<ConfigRows> ConfigService::execute(const View& view, const ConfigCall& call) {
   const std::string& command = call.command;
   const Json& arguments = call.arguments;
-  if (command == "config history") return list_versions(view.history, arguments);
-  if (command == "config changes") return list_changes(view.history, arguments);
+  if (command == "config history") {
+    if (arguments.contains("version")) return list_changes(view.history, arguments);
+    return list_versions(view.history, arguments);
+  }
   if (command == "config items") return list_items(view.history, arguments);
   if (command == "config outdated") return list_outdated(view, arguments);
   if (command == "config diff")

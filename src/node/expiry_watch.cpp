@@ -23,7 +23,7 @@ void note_missing_lists(Problems& problems, const ClientTrust& trust, Instant wa
       "The revocation list of this CA is missing or not valid yet, so its connected devices "
       "cannot connect again";
   constexpr std::string_view kRemedy =
-      "Add its current list to the listener's 'crl' file. Then run 'tandemqctl tls reload'";
+      "Add its current list to the listener's 'crl' file. Then run 'tandemqctl config reload'";
   for (const auto& [authority, start] : trust.list_starts())
     if (wall_time < start)
       problems.record({ProblemKind::tls_file_expired, authority, {}, kFinding, kRemedy, 0}, now);

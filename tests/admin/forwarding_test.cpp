@@ -33,8 +33,19 @@ struct ForwardingPair {
         return pages != last_page;
       };
     };
-    primary.start(forwarded_command_handler(
-        std::move(handlers), [this](AdminCall&& call) { audited = std::move(call); }));
+    handlers.rows["queue list"] = handlers.rows["clients list"];
+    handlers.records["bridge delete"] = handlers.records["clients kick"];
+    // Like version 1.0, this handler returns only a part of the record each time.
+    handlers.records["clients show"] = [this](const Json&) -> Result<Json> {
+      return Json{{"connected", true}, {"page", ++pages}};
+    };
+    const auto handler = forwarded_command_handler(
+        std::move(handlers), [this](AdminCall&& call) { audited = std::move(call); });
+    primary.start([this, handler](std::string_view request, const std::string& node,
+                                  ForwardedCommands::PageSource& next) {
+      requests += request.substr(0, 200);
+      return handler(request, node, next);
+    });
     nodes.dialler.when_frame = [this](Frame&& frame) {
       standby.on_frame(frame, nodes.dialler.link);
     };
@@ -82,6 +93,7 @@ struct ForwardingPair {
   asio::executor_work_guard<asio::io_context::executor_type> running{nodes.io.get_executor()};
   std::future<std::string> answer;
   AdminCall audited;
+  std::string requests;  // The beginning of each request that the primary has received.
   std::size_t unsent_max = 0;
   std::atomic<int> pages{0};
   int last_page = 3;
@@ -159,4 +171,21 @@ TEST_CASE("a forced command reaches a primary whose command has no such argument
   CHECK(pair.run("clients list", {{"force", true}}) == R"([{"page":1},{"page":2},{"page":3}])");
   CHECK(pair.run("clients kick", {{"client", "c"}, {"force", true}, {"dry_run", true}}) ==
         "'clients kick' has no argument 'dry_run'.");
+}
+
+TEST_CASE("requests between the nodes keep the names of version 1.0, and its roles") {
+  ForwardingPair pair;
+  pair.welcome();
+  pair.run("queue list", {{"limit", 5U}});
+  CHECK(json_text(pair.audited.arguments) == R"({"limit":5})");
+  CHECK(pair.run("clients show", {{"client", "c"}}) == R"({"connected":true,"page":6})");
+  CHECK(pair.run("bridge delete", {{"name", "west"}}) == "No such client.");
+  CHECK(pair.audited.command == "bridge delete");
+  AdminCall viewer;
+  viewer.role = ConsoleRole::viewer;
+  for (const char* command : {"bridge delete", "token add", "token delete", "trace"})
+    CHECK(pair.run(command, Json::object(), viewer).find("needs the role") != std::string::npos);
+  for (const std::string old : {"top", "sessions show", "queue show", "clients show",
+                                "bridge remove", "token create", "token revoke", "trace start"})
+    CHECK_MESSAGE(pair.requests.find('"' + old + '"') != std::string::npos, old);
 }

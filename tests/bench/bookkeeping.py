@@ -202,7 +202,7 @@ def measure(pair, http_port, inputs, seconds):
     workers = [multiprocessing.Process(target=run_nicely, args=job, daemon=True) for job in jobs]
     for worker in workers:
         worker.start()
-    trace = subprocess.Popen([CTL, f"--socket={leader.directory / 'admin.sock'}", "trace", "start",
+    trace = subprocess.Popen([CTL, f"--socket={leader.directory / 'admin.sock'}", "trace",
                               "topic", "#"], stdout=subprocess.DEVNULL)
     wait_s, end = 0, time.monotonic() + seconds
     try:

@@ -248,7 +248,8 @@ class Loads:
         return resident_bytes(broker.process.pid)
 
     def check_queue(self, broker, messages):
-        session = call(f"{broker.directory.name}/admin.sock", "sessions show", {"client": "absent"})
+        session = [row for row in call(f"{broker.directory.name}/admin.sock", "sessions list", {})
+                   or [] if row.get("client") == "absent"]
         if not session or session[0]["queued"] != messages:
             raise RuntimeError(f"{messages} messages should be queued, but there is {session}")
 

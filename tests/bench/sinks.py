@@ -115,7 +115,7 @@ def measure_steady(postgres, seconds=STEADY_S):
             for number, at in enumerate(sorted(random.uniform(0, seconds) for _ in range(count))):
                 time.sleep(max(0, began + at - time.monotonic()))
                 client.publish(f"hall/{number % TOPICS}/sensor", b"x" * 200, 1)
-            wait_until(lambda: not one.ask("sessions show", client="$sink/postgresql")["inflight"],
+            wait_until(lambda: not one.ask("clients show", client="$sink/postgresql")["inflight"],
                        "the last rows", sink.text)
 
         client.connect()

@@ -1,5 +1,8 @@
 #include "cli/command_line.hpp"
 
+#include "base/text.hpp"
+#include "config/renames.hpp"
+
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -78,11 +81,11 @@ TEST_CASE("help and version ask for no command") {
   CHECK(parsed({"clients", "show", "x", "-h"}).topic == "clients show");
 }
 
-TEST_CASE("each command is found by its name, also if the name has three words") {
-  CHECK(parsed({"pair", "set", "gateway", "192.0.2.254"}).command->name == "pair set gateway");
-  CHECK(parsed({"pair", "set", "address", "b", "--help"}).topic == "pair set address");
-  CHECK(problem({"pair", "set"}).starts_with("'pair set' needs one more word: "));
-  for (const Command& command : commands()) CHECK(std::ranges::count(command.name, ' ') <= 2);
+TEST_CASE("each command is found by its name, which has at most two words") {
+  CHECK(parsed({"pair", "set", "gateway", "192.0.2.254"}).command->name == "pair set");
+  CHECK(parsed({"pair", "set", "address", "b", "--help"}).topic == "pair set");
+  CHECK(problem({"pair", "set"}).starts_with("'pair set' needs PART."));
+  for (const Command& command : commands()) CHECK(std::ranges::count(command.name, ' ') <= 1);
 }
 
 TEST_CASE("what is wrong is said, with the usage") {
@@ -94,13 +97,13 @@ TEST_CASE("what is wrong is said, with the usage") {
         "'clients show' needs CLIENT. Usage: tandemqctl clients show CLIENT");
   CHECK(problem({"clients", "show", "a", "b"}) ==
         "'b' is one word too many. Usage: tandemqctl clients show CLIENT");
-  CHECK(problem({"status", "--follow"}) ==
-        "'status' has no option --follow. Usage: tandemqctl status [--all]");
+  CHECK(problem({"status", "--retain"}) ==
+        "'status' has no option --retain. Usage: tandemqctl status [--all]");
   CHECK(problem({"status", "--limit"}) == "--limit needs a value: --limit=VALUE.");
   CHECK(problem({"drops", "--follow=1"}).starts_with("--follow takes no value."));
   CHECK(problem({"publish", "t", "--qos=x"}).starts_with("'qos' must be a number from 0 to 2."));
   CHECK(problem({"publish", "t", "--qos=-1"}).starts_with("'qos' must be a number from 0 to 2."));
-  CHECK(problem({"trace", "start", "user", "x"})
+  CHECK(problem({"trace", "user", "x"})
             .starts_with("'subject' is 'user' and must be one of client, topic, address."));
 }
 
@@ -111,4 +114,50 @@ TEST_CASE("a slip in a command or an option gets a proposal") {
   CHECK(problem({"top"}).find("Did you mean 'clients top'?") != std::string::npos);
   CHECK(problem({"clients", "lst"}).find("Did you mean 'clients list'?") != std::string::npos);
   CHECK(problem({"drops", "--folow"}).find("Did you mean --follow?") != std::string::npos);
+}
+
+TEST_CASE("an old command or option is refused with the new one, which exists") {
+  for (const Rename& row : renames()) {
+    const std::string old_name(row.old_name);
+    const std::string new_name(row.new_name);
+    INFO(old_name);
+    if (row.kind == NameKind::command) {
+      for (const char* rest : {"", " x", " --json", " --help"})
+        CHECK(problem(split_words(old_name + rest)).ends_with(" '" + new_name + "'."));
+      // The new words are accepted, or lack only a positional argument.
+      const std::string error = problem(split_words(new_name));
+      CHECK((error.empty() || error.find("' needs ") != std::string::npos));
+    } else if (row.kind == NameKind::option) {
+      const std::string start = std::string(row.scope) + " ";
+      for (const char* value : {"=5", " 5"}) {
+        CHECK(problem(split_words(start + old_name + value))
+                  .starts_with(old_name + " is now " + new_name));
+        CHECK(problem(split_words(start + new_name + value)).empty());
+      }
+    }
+  }
+}
+
+TEST_CASE("a flag selects the form of a command, with the arguments of that form") {
+  for (const Command& command : commands()) {
+    if (command.typed_as.empty()) continue;
+    INFO(command.name);
+    std::vector<std::string> words = split_words(command.typed_as);
+    for (const CommandArgument& argument : command.arguments)
+      if (argument.required) words.emplace_back("x");
+    CHECK(parsed(words).command == &command);
+  }
+  CHECK(problem({"clients", "list", "--search=x"}).starts_with("--search needs --all."));
+  CHECK_FALSE(problem({"clients", "list", "--all", "--queues"}).empty());
+  CHECK_FALSE(problem({"witness", "delete", "--both", "--dry-run"}).empty());
+}
+
+TEST_CASE("there are at most 105 public commands, and one word to delete or to limit") {
+  CHECK(public_commands().size() <= 105U);
+  for (const Command& command : commands()) {
+    INFO(command.name);
+    for (const char* verb : {"remove", "revoke"})
+      CHECK(typed_name(command).find(verb) == std::string_view::npos);
+    for (const char* option : {"top", "rows"}) CHECK(find_argument(command, option) == nullptr);
+  }
 }

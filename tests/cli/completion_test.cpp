@@ -17,8 +17,8 @@ TEST_CASE("Tab offers the next word of each command that begins so") {
 }
 
 TEST_CASE("Tab offers the values of an argument at its place") {
-  CHECK(completions({"trace", "start", ""}) == Words{"address", "client", "topic"});
-  CHECK(completions({"trace", "start", "client", ""}).empty());
+  CHECK(completions({"trace", ""}) == Words{"address", "client", "topic"});
+  CHECK(completions({"trace", "client", ""}).empty());
 }
 
 TEST_CASE("Tab offers the options of the command, and those of all") {

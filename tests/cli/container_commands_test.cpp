@@ -16,12 +16,15 @@ TEST_CASE("in a container, a command that needs systemd says in one line what to
   const tests::PlatformScope docker(Platform::container);
   int refused = 0;
   for (const Command& command : commands()) {
-    const auto supported = check_platform_supports(command.name, none);
+    const auto supported = check_platform_supports(typed_name(command), none);
     if (supported) continue;
     ++refused;
     CHECK_FALSE(is_for_broker(command));
     CHECK(supported.error().text.find('\n') == std::string::npos);
   }
+  for (const char* words : {"pair add", "pair set"})
+    for (const std::string_view part : find_argument(*find_command(words), "part")->allowed)
+      if (!check_platform_supports(words, Json{{"part", std::string(part)}})) ++refused;
   CHECK(refused == 22);  // Every row of the table names a command.
   CHECK(check_platform_supports("backup restore", Json{{"data_dir", "/data"}}));
   CHECK(check_platform_supports("site switchover", Json{{"handover_only", true}}));

@@ -39,7 +39,8 @@ TEST_CASE("help fits one screen, and its groups list each command that is not in
   for (const Command& command : commands()) {
     INFO(command.name);
     const std::string name(command.name);
-    const bool is_public = command.group != Command::Group::internal;
+    const bool is_public =
+        command.group != Command::Group::internal && !command.api_only && command.typed_as.empty();
     CHECK((lists.find("\n  " + name + "  ") != std::string::npos) == is_public);
     CHECK((is_public || page.find(".B " + name) == std::string::npos));
     CHECK(longest_line(help_text(name)) <= 80);

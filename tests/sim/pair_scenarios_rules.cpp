@@ -19,7 +19,7 @@ void await_both_in_sync(PairStage& stage) {
   stage.within(30s, "both report that they are in sync", [&] { return both_report_sync(stage); });
 }
 
-// Does what `tandemqctl witness add`, `witness remove` and `pair set gateway` do: first on the
+// Does what `tandemqctl witness add`, `witness delete` and `pair set gateway` do: first on the
 // standby, then on the primary. Like them it looks at the pair before each step, so it can go on
 // after any interruption.
 class RuleOperator {

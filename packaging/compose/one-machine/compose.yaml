@@ -2,7 +2,7 @@
 #
 #   echo SECRET=$(openssl rand -hex 32) > .env
 #   echo WITNESS_KEY=$(docker compose run -T --rm --entrypoint tandemqctl a \
-#     pair witness-key /run/secrets/pair) >> .env
+#     pair key witness /run/secrets/pair) >> .env
 #   docker compose up -d --wait
 #
 # Both ports serve clients, because the standby relays its connections to the primary.

@@ -64,22 +64,22 @@ constexpr Command kAccountCommands[] = {
                  {"expires_at", "EXPIRES", Show::time},
                  {"author", "AUTHOR"}}},
 
-    {.name = "token create",
+    {.name = "token add",
      .group = Group::security,
-     .description = "Creates an API token for a script, and prints it once. Only its hash is "
+     .description = "Adds an API token for a script, and prints it once. Only its hash is "
                     "stored. The script sends it as 'Authorization: Bearer TOKEN'.",
      .effect = Effect::configures,
      .response = Response::rows,
      .asks_password = true,
      .arguments = {kApiTokenName,
                    required(one_of(kAccountRoles, text("role", "viewer, operator or admin."))),
-                   number("days", 3'650, "The token's lifetime (default: until it is revoked)."),
+                   number("days", 3'650, "The token's lifetime (default: until it is deleted)."),
                    kDryRun, kIfVersion, kAuthor},
      .columns = {{"change", "CHANGE"}}},
 
-    {.name = "token revoke",
+    {.name = "token delete",
      .group = Group::security,
-     .description = "Revokes an API token on both nodes, and ends its streams.",
+     .description = "Deletes an API token on both nodes, and ends its streams.",
      .effect = Effect::configures,
      .response = Response::rows,
      .arguments = {kApiTokenName, kDryRun, kIfVersion, kAuthor},

@@ -60,6 +60,7 @@ constexpr Command kAclCommands[] = {
                  {"reason", "reason"}}},
 
     {.name = "acl preview",
+     .typed_as = "acl check --preview",
      .group = Group::security,
      .description = "Shows which clients would lose or gain access with a draft of the rules. It "
                     "covers the subscriptions and wills of all sessions, and recently published "

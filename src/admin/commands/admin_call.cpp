@@ -18,7 +18,7 @@ void note_response(AdminCall& call, const Json& response) {
 Result<void> check_role(const Command& command, const AdminCall& call) {
   if (!call.role) return {};
   const std::optional<ConsoleRole> needed = lowest_role(command);
-  if (!needed) return failure("Run 'tandemqctl {}' on the node instead.", command.name);
+  if (!needed) return failure("Run 'tandemqctl {}' on the node instead.", typed_name(command));
   if (*call.role >= *needed) return {};
   return failure("'{}' needs the role {}, and yours is {}.", command.name, name(*needed),
                  name(*call.role));

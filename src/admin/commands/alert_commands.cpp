@@ -18,6 +18,7 @@ constexpr Command kAlertCommands[] = {
          {{"type", "TYPE"}, {"name", "NAME"}, {"at", "TIME", Show::time}, {"text", "DETAILS"}}},
 
     {.name = "alert set",
+     .typed_as = "config set --alerts",
      .group = Group::settings,
      .description = "Changes several alert settings at once, on both nodes. Each option sets the "
                     "setting alert.NAME; an empty value clears it, and the others stay as they "

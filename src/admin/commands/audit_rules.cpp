@@ -14,10 +14,9 @@ constexpr std::size_t kAuditedWordsMax = 64;
 
 // The routine commands that a viewer may not run.
 constexpr std::string_view kRoutineCommands[] = {
-    "acl check",      "acl preview",   "acl show",       "acl test",
-    "admin list",     "alert list",    "backup status",  "bridge settings",
-    "config changes", "config diff",   "config history", "config show",
-    "config version", "doctor submit", "passwd list",    "token list"};
+    "acl check",   "acl preview",    "acl show",        "acl test",    "admin list",
+    "alert list",  "backup status",  "bridge settings", "config diff", "config history",
+    "config show", "config version", "doctor submit",   "passwd list", "token list"};
 // The arguments that name who or what a command is about.
 constexpr std::string_view kNamingArguments[] = {"address", "author", "branch", "client",
                                                  "file",    "filter", "item",   "name",

@@ -67,6 +67,7 @@ constexpr Command kBridgeCommands[] = {
 
     // Settings name files whose content is sent to an address, so the console may not run this.
     {.name = "bridge apply",
+     .typed_as = "config apply --bridges",
      .group = Group::bridges,
      .description = "Applies the bridges in a file to both nodes, and shows the changes. A bridge "
                     "that is not in the file is stopped but keeps its queue.",
@@ -89,6 +90,7 @@ constexpr Command kBridgeCommands[] = {
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "bridge try",
+     .typed_as = "bridge test --draft",
      .group = Group::bridges,
      .description = "Tests the settings for 'bridge set' without saving them. The steps are those "
                     "of 'bridge test', but only the primary connects.",
@@ -98,9 +100,11 @@ constexpr Command kBridgeCommands[] = {
      .columns = kBridgeSteps},
 
     {.name = "bridge settings",
+     .typed_as = "bridge show --settings",
      .group = Group::bridges,
-     .description = "Prints the current bridges in the format of 'bridge apply'. Passwords and "
-                    "keys appear as (stored).",
+     .description =
+         "Prints the current bridges in the format of 'config apply --bridges'. Passwords and "
+         "keys appear as (stored).",
      .effect = Effect::configures,
      .place = Place::node,
      .response = Response::rows,
@@ -145,7 +149,7 @@ constexpr Command kBridgeCommands[] = {
      .arguments = {kBridgeName},
      .columns = kBridgeDone},
 
-    {.name = "bridge remove",
+    {.name = "bridge delete",
      .group = Group::bridges,
      .description = "Deletes a bridge and its sessions at both sites. It is refused while messages "
                     "are queued, unless --force is given.",

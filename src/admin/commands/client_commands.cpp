@@ -27,6 +27,7 @@ constexpr CommandColumn kWouldDelete = {"would_delete", "messages to delete", Sh
 
 constexpr Command kClientCommands[] = {
     {.name = "find",
+     .api_only = true,
      .group = Group::connections,
      .description =
          "Searches for clients and topics by name. It covers online and offline "
@@ -41,6 +42,7 @@ constexpr Command kClientCommands[] = {
                  {"topic", "TOPIC"}}},
 
     {.name = "devices list",
+     .typed_as = "clients list --all",
      .group = Group::connections,
      .description = "Lists connected and offline clients, with the reason why each one left. "
                     "Offline ones have a persistent session, or are among the last 10,000 clients.",
@@ -67,15 +69,14 @@ constexpr Command kClientCommands[] = {
 
     {.name = "clients list",
      .group = Group::connections,
-     .description = "Lists the connected clients.",
+     .description = "Lists the connected clients, or also the offline ones.",
      .effect = Effect::reads,
      .response = Response::rows,
      .arguments = {kUserFilter, kAddressFilter, kTopicFilter, kIdleFilter,
                    one_of(kClientOrders, text("sort",
                                               "Sort by queued, published, delivered, inflight, "
-                                              "subscriptions or queued_bytes, largest first.")),
-                   number("top", UINT32_MAX,
-                          "List only this many clients, sorted by queued or by --sort."),
+                                              "subscriptions or queued_bytes, largest first. This "
+                                              "lists 20 clients unless --limit is given.")),
                    flag("without_will", "Only clients without a will."), kLimit},
      .columns = {{"client", "CLIENT"},
                  {"user", "USER", Show::text, 1},
@@ -91,11 +92,12 @@ constexpr Command kClientCommands[] = {
 
     {.name = "clients show",
      .group = Group::connections,
-     .description = "Shows one connected client.",
+     .description = "Shows a client's session, queue and connection. The client may be offline.",
      .effect = Effect::reads,
      .arguments = {kClient},
      .columns = {{"client", "client"},
                  {"user", "user"},
+                 {"connected", "connected"},
                  {"address", "address"},
                  {"listener", "listener"},
                  {"relayed", "through the standby"},
@@ -104,14 +106,22 @@ constexpr Command kClientCommands[] = {
                  {"received_at", "last packet", Show::age},
                  {"certificate_expires_at", "certificate expires", Show::time},
                  {"keep_alive_s", "keep-alive", Show::seconds},
-                 {"session_expiry_s", "session expiry", Show::seconds},
+                 {"persistent", "persistent"},
+                 {"opened_at", "session opened", Show::time},
+                 {"suspended_at", "offline since", Show::time},
+                 {"expiry_s", "session expiry", Show::seconds},
+                 {"expires_at", "session expires", Show::time},
                  {"blocked", "blocked"},
                  {"paused", "paused (low memory)"},
                  {"throttled.count", "times throttled", Show::count},
                  {"throttled.ms", "- total, ms", Show::count},
                  {"inflight", "in flight", Show::count},
                  {"queued", "queued", Show::count},
+                 {"max_messages", "- limit", Show::count},
                  {"queued_bytes", "queued bytes", Show::bytes},
+                 {"max_bytes", "- limit", Show::bytes},
+                 {"oldest_at", "oldest message", Show::age},
+                 {"incoming", "QoS 2 not released", Show::count},
                  {"subscriptions", "subscriptions", Show::count},
                  {"will", "will"},
                  {"ack.level", "acknowledgement level"},
@@ -165,6 +175,7 @@ constexpr Command kClientCommands[] = {
      .columns = {{"kicked", "disconnected"}}},
 
     {.name = "sessions list",
+     .typed_as = "clients list --sessions",
      .group = Group::connections,
      .description = "Lists the sessions of online and offline clients.",
      .effect = Effect::reads,
@@ -182,25 +193,6 @@ constexpr Command kClientCommands[] = {
                  {"queued", "QUEUED", Show::count},
                  {"queued_bytes", "QUEUED BYTES", Show::bytes, 5},
                  {"subscriptions", "SUBSCRIPTIONS", Show::count, 4}}},
-
-    {.name = "sessions show",
-     .group = Group::connections,
-     .description = "Shows one session.",
-     .effect = Effect::reads,
-     .arguments = {kClient},
-     .columns = {{"client", "client"},
-                 {"user", "user"},
-                 {"connected", "connected"},
-                 {"persistent", "persistent"},
-                 {"opened_at", "opened", Show::time},
-                 {"suspended_at", "offline since", Show::time},
-                 {"expires_at", "expires", Show::time},
-                 {"expiry_s", "session expiry", Show::seconds},
-                 {"inflight", "in flight", Show::count},
-                 {"queued", "queued", Show::count},
-                 {"queued_bytes", "queued bytes", Show::bytes},
-                 {"subscriptions", "subscriptions", Show::count},
-                 {"incoming", "QoS 2 not released", Show::count}}},
 
     {.name = "sessions delete",
      .group = Group::connections,
@@ -260,6 +252,7 @@ constexpr Command kClientCommands[] = {
      .deleted_key = "deleted"},
 
     {.name = "queue list",
+     .typed_as = "clients list --queues",
      .group = Group::connections,
      .description = "Lists the clients with messages that are queued or in flight, most messages "
                     "first. It shows how full each queue is and how long its client has been "
@@ -269,7 +262,7 @@ constexpr Command kClientCommands[] = {
      .arguments = {kUserFilter, kAddressFilter, kTopicFilter, kIdleFilter,
                    one_of(kQueueOrders,
                           text("sort", "Sort by queued, bytes, full or grows instead.")),
-                   number("top", UINT32_MAX, "The number of queues to list (default: 20).")},
+                   number("limit", UINT32_MAX, "The number of queues to list (default: 20).")},
      .columns = {{"client", "CLIENT"},
                  {"inflight", "IN FLIGHT", Show::count},
                  {"queued", "QUEUED", Show::count},
@@ -277,20 +270,6 @@ constexpr Command kClientCommands[] = {
                  {"percent", "FULL %"},
                  {"per_hour", "GROWS/H", Show::count},
                  {"offline_since", "AWAY FOR", Show::age}}},
-
-    {.name = "queue show",
-     .group = Group::connections,
-     .description = "Shows the size and limits of a client's queue.",
-     .effect = Effect::reads,
-     .arguments = {kClient},
-     .columns = {{"client", "client"},
-                 {"connected", "connected"},
-                 {"inflight", "in flight", Show::count},
-                 {"queued", "queued", Show::count},
-                 {"queued_bytes", "queued bytes", Show::bytes},
-                 {"max_messages", "message limit", Show::count},
-                 {"max_bytes", "byte limit", Show::bytes},
-                 {"oldest_at", "oldest message", Show::age}}},
 
     {.name = "queue peek",
      .group = Group::connections,
@@ -391,10 +370,10 @@ constexpr Command kClientCommands[] = {
                  {"topic", "TOPIC"},
                  {"detail", "DETAIL"}}},
 
-    {.name = "trace start",
+    {.name = "trace",
      .group = Group::diagnosis,
      .description = "Shows the protocol events of a client, topic or address as they happen. It "
-                    "runs until interrupted, or until 'trace stop'.",
+                    "runs until interrupted, or until 'trace --stop'.",
      .effect = Effect::reads_sensitive,
      .response = Response::live,
      .arguments = {one_of(kSubjects, word("subject", "What to trace: client, topic or address.")),
@@ -406,6 +385,7 @@ constexpr Command kClientCommands[] = {
                  {"topic", "TOPIC"}}},
 
     {.name = "trace stop",
+     .typed_as = "trace --stop",
      .group = Group::diagnosis,
      .description = "Stops traces that run in other terminals.",
      .effect = Effect::changes,

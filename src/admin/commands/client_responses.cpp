@@ -35,6 +35,14 @@ Session:
   expires_at?: time When the session expires.
   expiry_s, inflight, queued, queued_bytes, subscriptions
   incoming: integer The number of QoS 2 messages that the client has not released.
+SessionDetails:
+  ...Session
+  max_messages: integer The limit on queued messages.
+  max_bytes: bytes The limit on their size.
+  oldest_at?: time When the oldest message was published.
+ConnectedSession:
+  ...SessionDetails
+  ...Client
 
 RetainedMessage:
   topic, qos, published_at, expires_at?, publisher, payload_bytes
@@ -44,8 +52,9 @@ FoundTopic:
   topic
 
 find: Session | RetainedMessage | FoundClient | FoundTopic
-clients list, clients show: Client
-sessions list, sessions show: Session
+clients list: Client
+clients show: ConnectedSession | SessionDetails
+sessions list: Session
 retained list: RetainedMessage
 
 devices list:
@@ -143,12 +152,6 @@ queue list:
   per_hour: integer The growth of the queue, in messages per hour.
   offline_since?: time When the client went offline.
 
-queue show:
-  client, connected, inflight, queued, queued_bytes
-  max_messages: integer The limit on queued messages.
-  max_bytes: bytes The limit on their size.
-  oldest_at?: time When the oldest message was published.
-
 queue peek:
   sequence: integer The position in the session's deliveries.
   phase: (queued|sent|released) The progress of the delivery.
@@ -179,7 +182,7 @@ explain: object | Note
   lsn?, packet_id?, qos?, message?, topic?, client?
   detail?: text Further details, for people.
 
-trace start: object | Omitted
+trace: object | Omitted
   at, client, address, topic?
   text: text The event, for people.
 trace stop:

@@ -3,6 +3,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/units.hpp"
+#include "config/renames.hpp"
 
 #include <algorithm>
 
@@ -65,6 +66,28 @@ const Command* find_command(std::string_view name) {
   return found == all.end() ? nullptr : &*found;
 }
 
+std::map<std::string, const Command*> forms_of(const Command& command) {
+  const std::string start = std::string(command.name) + " --";
+  std::map<std::string, const Command*> forms;
+  for (const Command& form : commands())
+    if (form.typed_as.starts_with(start))
+      forms[std::string(form.typed_as.substr(command.name.size() + 1))] = &form;
+  return forms;
+}
+
+std::string_view typed_name(const Command& command) {
+  return command.typed_as.empty() ? command.name : command.typed_as;
+}
+
+std::string old_command_error(std::string_view name) {
+  const Rename* const row = find_rename(NameKind::command, name);
+  if (row == nullptr) return {};
+  const Command* const kept = find_command(name);
+  return kept != nullptr && kept->api_only
+             ? fmt::format("'{}' is now only in the HTTP API. Use '{}'.", name, row->new_name)
+             : fmt::format("'{}' is now '{}'.", name, row->new_name);
+}
+
 const CommandArgument* find_argument(const Command& command, std::string_view name) {
   const auto found = std::find_if(command.arguments.begin(), command.arguments.end(),
                                   [&](const CommandArgument& a) { return a.name == name; });
@@ -102,18 +125,22 @@ Result<void> check_arguments(const Command& command, const Json& arguments, Argu
   if (!arguments.is_object()) return failure("The arguments must be an object.");
   for (const auto& [name, value] : arguments.items()) {
     const CommandArgument* argument = find_argument(command, name);
+    const Rename* const old =
+        argument != nullptr ? nullptr
+                            : find_rename(NameKind::option, option_of(name), typed_name(command));
+    if (old != nullptr) return failure("'{}' is now '{}'.", name, old->new_name.substr(2));
     if (argument == nullptr || !applies(*argument))
       return failure("'{}' has no argument {}.", command.name, quote(name));
     if (auto checked = check_value(*argument, value); !checked) return checked;
   }
   for (const CommandArgument& argument : command.arguments)
     if (argument.required && applies(argument) && !arguments.contains(std::string(argument.name)))
-      return failure("'{}' needs {}.", command.name, to_upper(argument.name));
+      return failure("'{}' needs {}.", typed_name(command), to_upper(argument.name));
   return {};
 }
 
 std::string usage_of(const Command& command) {
-  std::string text(command.name);
+  std::string text(typed_name(command));
   for (const CommandArgument& argument : command.arguments)
     if (!argument.api_only) text += " " + usage_of(argument);
   return text;

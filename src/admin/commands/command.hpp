@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -105,6 +106,11 @@ struct Command {
   };
 
   std::string_view name;  // "clients list"
+  // If not empty, this entry is a form of another command: tandemqctl selects it with a flag, as in
+  // "clients list --queues". The API, the audit trail and the peer use `name`, so that a form has
+  // a role and a response of its own.
+  std::string_view typed_as{};
+  bool api_only = false;  // True if tandemqctl does not offer the command.
   Group group;
   std::string_view description;  // The help text. Its first sentence is the summary.
   Effect effect = Effect::changes;
@@ -121,9 +127,16 @@ struct Command {
   const char* deleted_key = "deleted_messages";
 };
 
-// Returns all commands in the order of the table, but with the internal ones last.
+// Returns all commands in the order of the table, but with the public ones first.
 std::span<const Command> commands();
-std::span<const Command> public_commands();  // Returns the commands that are not internal.
+// Returns the commands that the help lists: not the internal ones, forms, or those only in the API.
+std::span<const Command> public_commands();
+// Returns the forms of a command by their flags, such as "--queues"; see Command::typed_as.
+std::map<std::string, const Command*> forms_of(const Command& command);
+// Returns the words with which tandemqctl runs the command.
+std::string_view typed_name(const Command& command);
+// Returns the error for an old command, which gives the new one, or "" if `name` is not old.
+std::string old_command_error(std::string_view name);
 // Returns the command with this name, such as "clients list", or null if there is none.
 const Command* find_command(std::string_view name);
 // Returns the command's argument with this JSON key, or null if there is none.

@@ -7,7 +7,7 @@ namespace tandemq {
 namespace {
 
 bool is_public_command(const Command& command) {
-  return command.group != Command::Group::internal;
+  return command.group != Command::Group::internal && !command.api_only && command.typed_as.empty();
 }
 
 }  // namespace

@@ -60,6 +60,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config version",
+     .typed_as = "config history --current",
      .group = Group::settings,
      .description = "Shows the number of the current version, for --if-version. It also lists the "
                     "files in config.managed, which commands cannot change.",
@@ -91,24 +92,17 @@ constexpr Command kConfigCommands[] = {
      .group = Group::settings,
      .description =
          "Lists the versions of the shared configuration, newest last. They cover users, access "
-         "rules, certificates and shared settings. The last 1,000 are kept, up to 64 MB.",
+         "rules, certificates and shared settings. The last 1,000 are kept, up to 64 MB. With "
+         "VERSION, it shows what that version changed, without password hashes or keys.",
      .effect = Effect::configures,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {number("limit", 1'000, "Show this many versions (default: 50)."), kStoppedNode},
+     .arguments = {optional(kHistoryVersion),
+                   number("limit", 1'000, "Show this many versions (default: 50)."), kStoppedNode},
      .columns = {{"version", "VERSION"},
                  {"at", "TIME", Show::time},
                  {"author", "AUTHOR"},
                  {"change", "CHANGE"}}},
-
-    {.name = "config changes",
-     .group = Group::settings,
-     .description = "Shows what a version has changed, without password hashes or keys.",
-     .effect = Effect::configures,
-     .place = Place::node,
-     .response = Response::rows,
-     .arguments = {kHistoryVersion},
-     .columns = {{"change", "CHANGE"}}},
 
     {.name = "config rollback",
      .group = Group::settings,
@@ -244,14 +238,6 @@ constexpr Command kConfigCommands[] = {
                    number("port", UINT16_MAX, "Only for the listener on this port."), kDryRun,
                    flag("force", "Install it even if clients would refuse it."), kIfVersion,
                    kAuthor},
-     .columns = {{"change", "CHANGE"}}},
-
-    {.name = "tls reload",
-     .group = Group::security,
-     .description = "The same as 'config reload'.",
-     .effect = Effect::configures,
-     .place = Place::node,
-     .response = Response::rows,
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "log level",

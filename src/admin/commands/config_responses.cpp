@@ -4,8 +4,8 @@
 namespace tandemq::command_table {
 
 const char kConfigResponses[] = R"schemas(
-config reload, tls reload: Change
-config set, config unset, config changes, config rollback, tls set, passwd import: Change
+config reload: Change
+config set, config unset, config rollback, tls set, passwd import: Change
 
 passwd set, passwd delete:
   ...Change
@@ -95,7 +95,7 @@ config diff: object | Note
   state: text How this node's file relates to the current version.
   change: text One line of the difference, for people.
 
-config history:
+config history: object | Change
   version: integer The number of the version.
   at
   author: text Who made the change.
@@ -143,7 +143,7 @@ tls ca:
   fingerprint: text The SHA-256 hash of its certificate.
   pem: text The certificate of the CA.
 
-admin add, admin set, admin delete, token create, token revoke: AccountsChange
+admin add, admin set, admin delete, token add, token delete: AccountsChange
 
 admin list:
   name: text The name of the account.

@@ -43,6 +43,8 @@ constexpr Command kNodeCommands[] = {
                  {"witness.address", "- address"},
                  {"witness.age_ms", "- last response", Show::duration},
                  {"witness.problem", "- problem"},
+                 {"witness.term", "- term", Show::count},
+                 {"witness.released", "- released"},
                  {"witness.primary", "- primary"},
                  {"witness.insync", "- in sync"},
                  {"peer.address", "peer"},
@@ -188,7 +190,7 @@ constexpr Command kNodeCommands[] = {
      .arguments = {kSince, kUntil,
                    number("minutes", 43'200,
                           "The length of the period (default without --since: 60)."),
-                   number("rows", 8'640,
+                   number("limit", 8'640,
                           "The maximum number of rows (default: 30). Each row shows averages, but "
                           "the worst commit times, longest queue and free disk space.")},
      .columns = {{"at", "TIME", Show::time},
@@ -265,6 +267,7 @@ constexpr Command kNodeCommands[] = {
      .columns = {{"node", "stored for"}}},
 
     {.name = "watch",
+     .typed_as = "status --follow",
      .group = Group::monitoring,
      .description = "Shows the roles and the replication lag every second, until interrupted.",
      .effect = Effect::reads,

@@ -4,6 +4,10 @@
 namespace tandemq::command_table {
 namespace {
 
+constexpr std::string_view kPairMachines[] = {"node", "witness", "follower"};
+constexpr std::string_view kPairKeyHolders[] = {"witness", "follower"};
+constexpr std::string_view kPairSettings[] = {"address", "network", "gateway"};
+
 constexpr CommandArgument kPairVip =
     word("vip", "The virtual IP address for clients, such as 192.0.2.10/24.");
 constexpr CommandArgument kPairNode = text("node", "This node's name (default: the host name).");
@@ -67,8 +71,8 @@ constexpr Command kPairCommands[] = {
     {.name = "pair join",
      .group = Group::setup,
      .description = "Adds this machine to a pair. It becomes the second node after 'pair create', "
-                    "or a follower at another site after 'pair add-follower', and receives the "
-                    "pair's data and settings. After 'pair add-witness', it becomes the witness.",
+                    "or a follower at another site after 'pair add follower', and receives the "
+                    "pair's data and settings. After 'pair add witness', it becomes the witness.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments =
@@ -80,24 +84,21 @@ constexpr Command kPairCommands[] = {
                "Allow this program as vip.command, if the other machine requests it.")},
      .columns = {{"done", "done"}}},
 
-    {.name = "pair replace",
-     .group = Group::setup,
-     .description = "Adds a new machine in place of a lost node. It works like 'pair create'.",
-     .effect = Effect::changes,
-     .place = Place::assisted,
-     .columns = {{"done", "done"}}},
-
-    {.name = "pair add-witness",
+    {.name = "pair add",
      .group = Group::setup,
      .description =
-         "Makes a third machine the witness, or replaces the witness. It shows a code and waits up "
-         "to 30 minutes for 'pair join' on that machine. It then restarts both nodes in turn, "
-         "without an outage. Run it as root, preferably on the standby.",
+         "Adds a machine to the pair. It shows a code and waits up to 30 minutes for 'pair join' "
+         "on that machine. A node replaces a lost node. A witness replaces any earlier one, and "
+         "both nodes restart in turn, without an outage; run this preferably on the standby. A "
+         "follower, at another site, receives all committed data, and becomes the primary only "
+         "after 'promote'; run this on the primary. Run it as root.",
      .effect = Effect::changes,
      .place = Place::assisted,
+     .arguments = {one_of(kPairMachines, word("part", "node, witness or follower."))},
      .columns = {{"done", "done"}}},
 
     {.name = "pair remove-witness",
+     .typed_as = "witness delete --both",
      .group = Group::setup,
      .description = "Removes the witness from both nodes, without an outage. Run it as root on the "
                     "standby. It also works if the witness no longer responds.",
@@ -105,67 +106,31 @@ constexpr Command kPairCommands[] = {
      .place = Place::assisted,
      .columns = {{"done", "done"}}},
 
-    {.name = "pair witness-key",
+    {.name = "pair key",
      .group = Group::setup,
-     .description = "Prints the key for a witness that you set up by hand. The key is derived from "
-                    "the pair's secret but does not reveal it.",
+     .description = "Prints the key for a witness or a follower that you set up by hand. The key "
+                    "is derived from the pair's secret but does not reveal it.",
      .effect = Effect::reads_sensitive,
      .place = Place::assisted,
-     .arguments = {word("secret_file", "The pair's secret, such as /etc/tandemq/pair/secret.")},
+     .arguments = {one_of(kPairKeyHolders, word("part", "witness or follower.")),
+                   word("secret_file", "The pair's secret, such as /etc/tandemq/pair/secret.")},
      .columns = {{"done", "done"}}},
 
-    {.name = "pair add-follower",
+    {.name = "pair set",
      .group = Group::setup,
-     .description =
-         "Adds a follower: a third machine at another site. It receives all committed data, and "
-         "becomes the primary only after 'promote'. Run this on the primary. It shows a code, "
-         "waits up to 30 minutes for 'pair join' on the new machine, and then for the data to be "
-         "copied. Clients stay connected. If a check fails, nothing is changed.",
+     .description = "Changes a node's address, the replication network or the gateway. It edits "
+                    "this machine's settings, and restarts the broker like 'restart'. Run it as "
+                    "root on both nodes: first on the standby, or on the node whose address "
+                    "changes. An old network becomes the fallback and the second path.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .columns = {{"done", "done"}}},
-
-    {.name = "pair follower-key",
-     .group = Group::setup,
-     .description = "Prints the key for the follower.key_file of a follower that you set up by "
-                    "hand. The key is derived from the pair's secret but does not reveal it.",
-     .effect = Effect::reads_sensitive,
-     .place = Place::assisted,
-     .arguments = {word("secret_file", "The pair's secret, such as /etc/tandemq/pair/secret.")},
-     .columns = {{"done", "done"}}},
-
-    {.name = "pair set address",
-     .group = Group::setup,
-     .description =
-         "Changes a node's address in this machine's settings. It then restarts the broker like "
-         "'restart'. Run it as root on the node with the new address, then on the other.",
-     .effect = Effect::changes,
-     .place = Place::assisted,
-     .arguments = {word("node", "The name of the node that gets the address."),
-                   word("address", "Its new address, in a network that the pair uses."),
+     .arguments = {one_of(kPairSettings, word("part", "address, network or gateway.")),
+                   words("value",
+                         "For address: a node's name and its new address. For network: a network "
+                         "of both machines, such as 10.9.0.0/24. For gateway: IP addresses that "
+                         "respond to a ping, or 'none'."),
+                   text("peer", "The peer's address in the network (default: heartbeat.peer)."),
                    kChangeAlone, kCheckOnly},
-     .columns = {{"done", "done"}}},
-
-    {.name = "pair set network",
-     .group = Group::setup,
-     .description =
-         "Moves replication to another network. The old one becomes the fallback and the second "
-         "path. Run it as root on the standby, then on the primary; this causes one switchover.",
-     .effect = Effect::changes,
-     .place = Place::assisted,
-     .arguments = {word("network", "A network of both machines, such as 10.9.0.0/24."),
-                   text("peer", "The peer's address in it (default: heartbeat.peer)."),
-                   kChangeAlone, kCheckOnly},
-     .columns = {{"done", "done"}}},
-
-    {.name = "pair set gateway",
-     .group = Group::setup,
-     .description = "Sets failover.gateway. Each address must respond to a ping. Run it as root on "
-                    "the standby, then on the primary; this causes one switchover.",
-     .effect = Effect::changes,
-     .place = Place::assisted,
-     .arguments = {words("address", "One or more IP addresses, or 'none'."), kChangeAlone,
-                   kCheckOnly},
      .columns = {{"done", "done"}}},
 
     {.name = "pair leave",
@@ -177,6 +142,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "pair plan",
+     .typed_as = "pair create --plan",
      .group = Group::setup,
      .description = "Prints the files that 'pair create' would write, for tools such as Ansible. "
                     "Secrets are omitted.",
@@ -253,7 +219,7 @@ constexpr Command kPairCommands[] = {
                    kCheckOnly},
      .columns = {{"done", "done"}}},
 
-    {.name = "vip remove",
+    {.name = "vip delete",
      .group = Group::setup,
      .description = "Removes a virtual IP address. Run it like 'vip add'. It is refused while "
                     "clients use the address.",
@@ -341,14 +307,6 @@ constexpr Command kPairCommands[] = {
      .arguments = {flag("force", "Fence the node even if it is connected and in sync.")},
      .columns = {{"succeeded", "succeeded"}, {"outcome", "outcome"}, {"output", "output"}}},
 
-    {.name = "witness show",
-     .group = Group::setup,
-     .description = "Shows the witness as this node sees it. The witness record identifies the "
-                    "primary and the nodes that may take over.",
-     .effect = Effect::reads,
-     .place = Place::node,
-     .columns = kWitnessColumns},
-
     {.name = "witness add",
      .group = Group::setup,
      .description =
@@ -367,7 +325,7 @@ constexpr Command kPairCommands[] = {
                    kCheckOnly},
      .columns = {{"done", "done"}}},
 
-    {.name = "witness remove",
+    {.name = "witness delete",
      .group = Group::setup,
      .description =
          "Removes the witness from this node, even if it is down. Run it like 'witness add'.",
@@ -379,7 +337,7 @@ constexpr Command kPairCommands[] = {
     {.name = "witness suspend",
      .group = Group::internal,
      .description =
-         "Used by 'witness add' and 'witness remove' before the restart: suspends the witness "
+         "Used by 'witness add' and 'witness delete' before the restart: suspends the witness "
          "until both nodes run with it.",
      .effect = Effect::changes,
      .place = Place::node,
@@ -387,8 +345,9 @@ constexpr Command kPairCommands[] = {
 
     {.name = "witness request",
      .group = Group::internal,
-     .description = "Used by 'pair add-witness' and 'pair remove-witness' on the standby: asks the "
-                    "primary's machine to change its witness.",
+     .description =
+         "Used by 'pair add witness' and 'witness delete --both' on the standby: asks the "
+         "primary's machine to change its witness.",
      .effect = Effect::configures,
      .arguments = {text("address", "The new witness.address. Without it, the witness is removed.")},
      .columns = {{"node", "asked"}}},
@@ -404,15 +363,8 @@ constexpr Command kPairCommands[] = {
 
     {.name = "witness init",
      .group = Group::setup,
-     .description = "Creates the witness record for a new pair with a witness. This node "
-                    "becomes the primary. It is refused if a record exists.",
-     .effect = Effect::configures,
-     .place = Place::node,
-     .columns = kWitnessColumns},
-
-    {.name = "witness repair",
-     .group = Group::setup,
-     .description = "Recreates a lost or damaged witness record. Run it on the primary. It is "
+     .description = "Creates the witness record, or recreates a lost or damaged one. In a new "
+                    "pair, this node becomes the primary; otherwise run it on the primary. It is "
                     "refused if a valid record exists.",
      .effect = Effect::configures,
      .place = Place::node,

@@ -4,7 +4,7 @@
 namespace tandemq::command_table {
 
 const char kPairResponses[] = R"schemas(
-witness show, witness init, witness repair: Witness
+witness init: Witness
 
 verify:
   verdict: (equal|different) The result of the comparison.
@@ -123,7 +123,7 @@ bridge test, bridge try: object | Note
   result: (ok|failed|warning|note) The result of the step.
   found: text What the step found.
 
-bridge pause, bridge resume, bridge retry, bridge remove, bridge rename-site:
+bridge pause, bridge resume, bridge retry, bridge delete, bridge rename-site:
   name?: text The name of the bridge.
   result: text What was done.
   deleted?: integer The number of deleted messages.

@@ -6,7 +6,7 @@
 //     percent: integer How full it is.  A name, a type, and a description.
 //     limits?: object The limits.       The fields of an object are indented below it.
 //       max_bytes: bytes The size.
-//   queue show, queue purge:            These commands respond with the fields below.
+//   queue peek, queue purge:            These commands respond with the fields below.
 //     ...Queue                          All fields of a type that is declared further up.
 //   queue list: Queue | Note | object   Each row has one of these types.
 //

@@ -80,7 +80,7 @@ PasswordChange:
 
 AccountsChange:
   ...Change
-  token?: text In the last row of 'token create': the token. It is never shown again.
+  token?: text In the last row of 'token add': the token. It is never shown again.
 
 CommandDescription:
   name: text The command's name, such as "clients list".

@@ -130,6 +130,7 @@ constexpr Command kStoreCommands[] = {
                  {"reason", "REASON"}}},
 
     {.name = "backup download",
+     .api_only = true,
      .group = Group::data,
      .description = "Creates a verified backup of the store for download from admin.http. The URL "
                     "works once, within a minute, and only while this command runs. On the node, "

@@ -28,6 +28,7 @@ constexpr Command kTopicCommands[] = {
                  {"last_at", "LAST", Show::age, 3}}},
 
     {.name = "topics watch",
+     .api_only = true,
      .group = Group::messages,
      .description = "Shows branches of the topic tree and their changes, until interrupted. It "
                     "lists 100 children of each branch, and repeats a row within a second if it "
@@ -42,6 +43,7 @@ constexpr Command kTopicCommands[] = {
                  {"topic", "TOPIC"}}},
 
     {.name = "topics values",
+     .api_only = true,
      .group = Group::messages,
      .description =
          "Shows the last values in branches of the topic tree, until interrupted. It works like "
@@ -56,6 +58,7 @@ constexpr Command kTopicCommands[] = {
                  {"payload", "PAYLOAD", Show::payload}}},
 
     {.name = "topics follow",
+     .api_only = true,
      .group = Group::messages,
      .description =
          "Shows a sample of the messages to a topic and below it, until interrupted. It begins "

@@ -128,8 +128,8 @@ void add_account_handlers(HandlerTable& table) {
   table.add("admin set", set_account);
   table.add("admin delete", delete_account);
   table.add("token list", list_api_tokens, Times::wall);
-  table.add("token create", create_api_token);
-  table.add("token revoke", revoke_api_token);
+  table.add("token add", create_api_token);
+  table.add("token delete", revoke_api_token);
 }
 
 }  // namespace tandemq

@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t kRecentAlertsShown = 20;  // Unless --limit says otherwise.
 constexpr const char* kNoAlertChannel =
-    "No alert channel is set. 'tandemqctl alert set' sets a webhook or a mail server.";
+    "No alert channel is set. 'tandemqctl config set --alerts' sets a webhook or a mail server.";
 
 Json alert_channel_row(const AlertChannelStatus& channel) {
   // After a change of the settings, an earlier error says nothing about the channel.

@@ -68,7 +68,8 @@ Result<BridgeSettings> bridge_draft_of(const ConfigView& view, const Json& argum
 }
 
 Result<RowSource> apply_bridges(const AdminContext& admin, const Json& arguments) {
-  if (!arguments.contains("text")) return failure("'bridge apply' needs the text of the file.");
+  if (!arguments.contains("text"))
+    return failure("'config apply --bridges' needs the text of the file.");
   const auto edit = [arguments](const ConfigView& view, const StoredBridges& stored) {
     return with_stored_secrets(text_of(arguments, "text"), text_of(arguments, "file"),
                                view.active.cluster_id, stored.bridges);

@@ -318,7 +318,7 @@ Result<Json> remove_bridge(const AdminContext& admin, const Json& arguments) {
   const std::size_t count = waiting->value_or(0);
   if (count > 0 && !arguments.value("force", false))
     return failure(
-        "{} messages wait for '{}'. To delete them, run: tandemqctl bridge remove --force {}",
+        "{} messages wait for '{}'. To delete them, run: tandemqctl bridge delete --force {}",
         count, name, shell_argument(name));
   // Without settings, only the queue of a removed bridge is left. Invalid settings count too.
   const auto is_set = ask(admin.runner, [name](Primary& primary, Instant) {
@@ -459,7 +459,7 @@ void add_bridge_handlers(HandlerTable& table) {
   table.add("bridge pause", set_paused<true>);
   table.add("bridge resume", set_paused<false>);
   table.add("bridge retry", retry_bridge);
-  table.add("bridge remove", remove_bridge);
+  table.add("bridge delete", remove_bridge);
   table.add("bridge rename-site", rename_this_site);
 }
 

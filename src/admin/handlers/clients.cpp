@@ -20,10 +20,6 @@ tl::unexpected<Error> no_session(const std::string& client_id) {
   return failure("There is no session of a client '{}'.", client_id);
 }
 
-tl::unexpected<Error> not_connected(const std::string& client_id) {
-  return failure("No client '{}' is connected.", client_id);
-}
-
 // Returns the response to a command that would delete `count` messages, if it is a dry run or lacks
 // its confirmation. Returns nothing if the command may go ahead.
 std::optional<Result<Json>> hold_deletion(const Json& arguments, std::size_t count,
@@ -47,25 +43,38 @@ Result<SessionReport> ask_for_session(const AdminContext& admin, const std::stri
 
 Result<Json> show_client(const AdminContext& admin, const Json& arguments) {
   const std::string client_id = text_of(arguments, "client");
-  const auto report = ask(admin.runner, [client_id](Primary& primary, Instant) {
-    return inspect_client(primary.broker().context(), client_id);
+  struct Seen {
+    std::optional<SessionReport> session;
+    std::optional<ClientReport> connection;
+    std::vector<DeliveryReport> oldest;
+    LimitsConfig limits;
+  };
+  auto seen = ask(admin.runner, [client_id](Primary& primary, Instant) {
+    const BrokerContext& context = primary.broker().context();
+    Seen all{inspect_session(context, client_id),
+             inspect_client(context, client_id),
+             {},
+             context.policy.config.limits};
+    if (all.session) all.oldest = peek_queue(*context.state.find_session(client_id), 0, 1);
+    return all;
   });
-  if (!report) return tl::unexpected(report.error());
-  if (!*report) return not_connected(client_id);
-  return to_json(**report);
-}
-
-Result<Json> show_session(const AdminContext& admin, const Json& arguments) {
-  const auto report = ask_for_session(admin, text_of(arguments, "client"));
-  if (!report) return tl::unexpected(report.error());
-  return to_json(*report);
+  if (!seen) return tl::unexpected(seen.error());
+  if (!seen->session) return no_session(client_id);
+  Json json = to_json(*seen->session);
+  if (seen->connection) json.update(to_json(*seen->connection));
+  json["max_messages"] = seen->limits.max_queued_messages;
+  json["max_bytes"] = seen->limits.max_queued_bytes;
+  load_missing_messages(admin, seen->oldest);
+  const bool known = !seen->oldest.empty() && seen->oldest.front().message;
+  if (known) json["oldest_at"] = seen->oldest.front().message->published_at.ms;
+  return json;
 }
 
 Result<Json> kick_client(const AdminContext& admin, const Json& arguments) {
   const std::string client_id = text_of(arguments, "client");
   const auto kicked = change(admin, [client_id](Step& step) { return kick(step, client_id); });
   if (!kicked) return tl::unexpected(kicked.error());
-  if (!*kicked) return not_connected(client_id);
+  if (!*kicked) return failure("No client '{}' is connected.", client_id);
   return Json{{"kicked", client_id}};
 }
 
@@ -137,34 +146,6 @@ Result<Json> clear_retained(const AdminContext& admin, const Json& arguments) {
   return Json{{"deleted", count}};
 }
 
-Result<Json> show_queue(const AdminContext& admin, const Json& arguments) {
-  const std::string client_id = text_of(arguments, "client");
-  struct Seen {
-    std::optional<SessionReport> session;
-    std::vector<DeliveryReport> oldest;
-    LimitsConfig limits;
-  };
-  auto seen = ask(admin.runner, [client_id](Primary& primary, Instant) {
-    const BrokerContext& context = primary.broker().context();
-    Seen all{inspect_session(context, client_id), {}, context.policy.config.limits};
-    if (all.session) all.oldest = peek_queue(*context.state.find_session(client_id), 0, 1);
-    return all;
-  });
-  if (!seen) return tl::unexpected(seen.error());
-  if (!seen->session) return no_session(client_id);
-  Json json{{"client", client_id},
-            {"connected", seen->session->connected},
-            {"inflight", seen->session->inflight_count},
-            {"queued", seen->session->queued_count},
-            {"queued_bytes", seen->session->queued_bytes},
-            {"max_messages", seen->limits.max_queued_messages},
-            {"max_bytes", seen->limits.max_queued_bytes}};
-  load_missing_messages(admin, seen->oldest);
-  const bool known = !seen->oldest.empty() && seen->oldest.front().message;
-  if (known) json["oldest_at"] = seen->oldest.front().message->published_at.ms;
-  return json;
-}
-
 Result<Json> purge(const AdminContext& admin, const Json& arguments) {
   const std::string client_id = text_of(arguments, "client");
   std::size_t purged = 0;
@@ -224,11 +205,9 @@ Result<Json> publish(const AdminContext& admin, const Json& arguments) {
 void add_client_handlers(HandlerTable& table) {
   table.add("clients show", show_client);
   table.add("clients kick", kick_client);
-  table.add("sessions show", show_session);
   table.add("sessions delete", end_session_of);
   table.add("retained get", get_retained);
   table.add("retained delete", clear_retained);
-  table.add("queue show", show_queue);
   table.add("queue purge", purge);
   table.add("publish", publish);
 }

@@ -118,10 +118,9 @@ void add_config_handlers(HandlerTable& table) {
   table.add("config unset", set_config);
   table.add("config version", show_config_version);
   table.add("config reload", reload_config);
-  table.add("tls reload", reload_config);
   table.add("log level", log_level);
   for (const char* command : {"config diff", "config history", "config rollback", "config items",
-                              "config commit", "config outdated", "config changes"})
+                              "config commit", "config outdated"})
     table.add_rows(command, [&admin = table.admin(), command](const Json& arguments) {
       return call_config_service(admin, {command, arguments}).map(single_page);
     });

@@ -154,11 +154,10 @@ RowSource in_order(RowSource source, const Json& arguments, const std::string& d
   constexpr std::uint64_t kDefaultTopCount = 20;
   constexpr std::uint64_t kTopMax = 10'000;
   const std::string column = key_of_heading(arguments.value("sort", default_column));
-  if (column.empty() && !arguments.contains("top")) return source;
-  const std::uint64_t rows_max = arguments.value("top", arguments.value("limit", kDefaultTopCount));
-  const auto top =
-      std::make_shared<TopRows>(column.empty() ? "queued" : column, std::min(rows_max, kTopMax),
-                                arguments.value("reverse", false));
+  if (column.empty()) return source;
+  const std::uint64_t rows_max = arguments.value("limit", kDefaultTopCount);
+  const auto top = std::make_shared<TopRows>(column, std::min(rows_max, kTopMax),
+                                             arguments.value("reverse", false));
   // Reads one page per call, so that the walk ends when the caller has gone.
   return [source = std::move(source), top](std::vector<Json>& rows) {
     std::vector<Json> page;
@@ -176,7 +175,7 @@ Result<RowSource> list_clients(const AdminContext& admin, const Json& arguments)
   if (!filter) return tl::unexpected(filter.error());
   const auto now = ask(admin.runner, [](Primary&, Instant at) { return at; });
   if (!now) return tl::unexpected(now.error());
-  const bool sorts = arguments.contains("sort") || arguments.contains("top");
+  const bool sorts = arguments.contains("sort");
   return in_order(pages<SessionCursor>(admin.runner, sorts ? UINT64_MAX : limit_of(arguments),
                                        [filter = *filter, now = *now](const BrokerContext& context,
                                                                       SessionCursor& cursor) {

@@ -144,7 +144,7 @@ Result<Json> stop_traces(const AdminContext& admin, const Json& arguments) {
 
 void add_live_handlers(HandlerTable& table) {
   table.add("subscribe", subscribe);
-  table.add("trace start", trace);
+  table.add("trace", trace);
   table.add("trace stop", stop_traces);
 }
 

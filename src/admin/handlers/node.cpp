@@ -108,7 +108,7 @@ Result<RowSource> list_samples(const AdminContext& admin, const Json& arguments)
     return failure("The timeline has no samples for this period. " + problem);
   std::vector<Json> rows;
   for (const auto& [sample, gap] :
-       timeline::chart_of(std::move(*samples), arguments.value("rows", kRows))) {
+       timeline::chart_of(std::move(*samples), arguments.value("limit", kRows))) {
     Json& row = rows.emplace_back(Json{{"at", sample.at.ms}});
     for (std::size_t i = 0; i < sample.values.size(); ++i)
       row[std::string(timeline::Sample::kNames[i])] = number_of(sample.values[i]);

@@ -105,12 +105,12 @@ Result<Json> write_first_record(const AdminContext& admin, const Json& arguments
     if (std::chrono::steady_clock::now() >= until)
       return failure(
           "The witness has not stored the record within {} s, and may still do so: see 'tandemqctl "
-          "witness show'.",
+          "status --all'.",
           kRecordTimeout.count());
     std::this_thread::sleep_for(kOutcomePollInterval);
   }
   if (!witness || witness->value("primary", "") == admin.node_id) return witness;
-  return failure("Another node has written the record first: see 'tandemqctl witness show'.");
+  return failure("Another node has written the record first: see 'tandemqctl status --all'.");
 }
 
 Result<Json> leave_witness(const AdminContext& admin, const Json&) {
@@ -139,9 +139,7 @@ void add_pair_handlers(HandlerTable& table) {
   table.add("switchover", switch_over);
   table.add("site handover", hand_over_site);
   table.add("fence", fence_peer);
-  table.add("witness show", ask_witness<false>);
   table.add("witness init", write_first_record);
-  table.add("witness repair", write_first_record);
   table.add("witness suspend", leave_witness);
   table.add("witness request", request_witness);
 }

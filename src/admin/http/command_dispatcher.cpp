@@ -89,12 +89,16 @@ class StreamSlot {
   std::atomic<int>& count_;
 };
 
+std::string command_name_at(const std::string& path) {
+  std::string name = path.substr(std::min(kCommandPath.size(), path.size()));
+  std::replace(name.begin(), name.end(), '/', ' ');
+  return name;
+}
+
 }  // namespace
 
 const Command* command_at(const std::string& path) {
-  std::string name = path.substr(std::min(kCommandPath.size(), path.size()));
-  std::replace(name.begin(), name.end(), '/', ' ');
-  return find_command(name);
+  return find_command(command_name_at(path));
 }
 
 void respond_json(OutgoingResponse& response, int status, const Json& body) {
@@ -219,7 +223,9 @@ std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& ca
   const Command* command = command_at(request.path);
   if (command == nullptr || !is_for_broker(*command)) {
     call.command = kUnknownForAudit;
-    settings_.refuse(response, 404, fmt::format("Unknown command '{}'.", request.path));
+    const std::string old = old_command_error(command_name_at(request.path));
+    settings_.refuse(response, 404,
+                     !old.empty() ? old : fmt::format("Unknown command '{}'.", request.path));
     return "There is no such command.";
   }
   call.command = command->name;

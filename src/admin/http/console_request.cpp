@@ -95,7 +95,7 @@ void refuse_console(OutgoingResponse& response, int status, const std::string& m
 
 Json commands_json() {
   Json all = Json::array();
-  for (const Command& command : public_commands())
+  for (const Command& command : commands())
     if (lowest_role(command)) all.push_back(json_of(command));
   return all;
 }

@@ -25,7 +25,7 @@ constexpr std::string_view kOpenApiFrame = R"json({
 "paths": {},
 "components": {"securitySchemes": {
   "token": {"type": "http", "scheme": "bearer",
-            "description": "An API token, as 'tandemqctl token create' prints it."},
+            "description": "An API token, as 'tandemqctl token add' prints it."},
   "cookie": {"type": "apiKey", "in": "cookie", "name": "tandemq_session",
              "description": "The session of POST /v1/login. Each pair has its own name for it."},
   "header": {"type": "apiKey", "in": "header", "name": "X-Tandemq",

@@ -14,9 +14,9 @@ namespace {
 constexpr std::size_t kChangedItemsShown = 20;
 // The commands that need the rights for a change, but make none that deserves an entry of its own.
 constexpr std::string_view kUnrecordedCommands[] = {
-    "alert test",      "backup download", "backup stream", "bridge try",       "config items",
-    "config outdated", "config values",   "console",       "diverged deliver", "export",
-    "tls reload",      "trace stop",      "verify",        "witness request"};
+    "alert test",      "backup download", "backup stream",  "bridge try",       "config items",
+    "config outdated", "config values",   "console",        "diverged deliver", "export",
+    "trace stop",      "verify",          "witness request"};
 
 bool is_recorded_change(const Command& command, const Json& arguments) {
   if (command.name == "publish") return arguments.value("retain", false);

@@ -27,7 +27,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::certificate_expired, "certificate_expired", 1, 1min, 1min,
      "The certificate of this listener has expired, so clients refuse to connect.",
      "Install a new certificate with 'tandemqctl tls set CERT KEY', or replace its files and run "
-     "'tandemqctl tls reload'. If only admin.http uses the files, do the latter."},
+     "'tandemqctl config reload'. If only admin.http uses the files, do the latter."},
     {Kind::tls_file_expired, "tls_file_expired", 1, 1min, 1min, "{detail}.", "{other}."},
     {Kind::handshakes_fail, "handshakes_fail", 1, 1min, 10min, "Most handshakes fail: {detail}.",
      "{other} 'tandemqctl problems --all' lists the addresses."},
@@ -122,12 +122,13 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Reconnect this client. If it is gone for good, delete its session with these messages: "
      "tandemqctl sessions delete {subject argument}"},
     {Kind::disk_filling, "disk_filling", 1, 10s, 30s, "Its disk is filling up: {detail}.",
-     "Free some space on the disk of {other}, or look for long queues: tandemqctl queue list"},
+     "Free some space on the disk of {other}, or look for long queues: tandemqctl clients list "
+     "--queues"},
     {Kind::memory_pressure, "memory_pressure", 1, 10s, 10s, "Its memory is short, so {detail}.",
      "Find the clients that publish most ('tandemqctl clients top'), give the process more memory, "
      "or lower limits.max_queued_bytes and limits.message_rate."},
     {Kind::witness_down, "witness_down", 20, 30s, 30s, "Its witness does not work: {detail}.",
-     "Repair it before a node fails: tandemqctl witness show"},
+     "Repair it before a node fails: tandemqctl status --all"},
     {Kind::needs_standby, "needs_standby", 40, 30s, 30s, "If its standby fails, it {detail}.",
      "Run 'tandemqctl doctor' on both nodes."},
     {Kind::bridge_down, "bridge_down", 1, 1min, 1min,
@@ -146,7 +147,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::sink_stalled, "sink_stalled", 1, 1min, 1min,
      "This sink cannot pass messages on: {detail}.",
      "Fix the cause; the sink then continues by itself. Meanwhile, messages are queued here: "
-     "'tandemqctl queue list'."},
+     "'tandemqctl clients list --queues'."},
     {Kind::sink_unsubscribed, "sink_unsubscribed", 1, 1min, 1min,
      "This sink misses messages, because it cannot subscribe to {detail}.",
      "Check the access rules and limits of its user, or the topic filters in its settings. The "
@@ -218,8 +219,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Check the address of the bridge. On a copy, run 'tandemqctl bridge rename-site'."},
     {Kind::invalid_bridge, "invalid_bridge", 1, 10s, 10s,
      "This bridge does not run, because its stored settings are not valid: {detail}.",
-     "Correct its file and run 'tandemqctl bridge apply' with it. Meanwhile, messages are queued "
-     "here."},
+     "Correct its file and run 'tandemqctl config apply --bridges' with it. Meanwhile, messages "
+     "are queued here."},
     {Kind::invalid_data, "invalid_data", 1, 1min, 1h,
      "The stored data held {detail}, which is not allowed. It was removed.",
      "No repair is needed. No client can store this: check where the restored data came from."},
@@ -274,7 +275,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::unverifiable_client, "unverifiable_client", 1, 1min, 10min,
      "Was refused because port {detail} cannot check {other}.",
      "Do not change the device. The listener needs a current certificate of that CA in 'ca', and "
-     "its current revocation list in 'crl'. Replace the file, and run 'tandemqctl tls reload'."},
+     "its current revocation list in 'crl'. Replace the file, and run 'tandemqctl config reload'."},
     {Kind::tls_mismatch, "tls_mismatch", 1, 1min, 10min,
      "Its TLS settings are incompatible with port {detail}: {other}.",
      "Update the device, or check 'min_version' and 'ciphers' in the URL of the listener. If it "
@@ -386,7 +387,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::certificate_expiring, "certificate_expiring", 1, 1min, 1min,
      "The certificate of this listener expires in {detail}; then clients refuse to connect.",
      "Install a new certificate with 'tandemqctl tls set CERT KEY', or replace its files and run "
-     "'tandemqctl tls reload'. If only admin.http uses the files, do the latter."},
+     "'tandemqctl config reload'. If only admin.http uses the files, do the latter."},
     {Kind::tls_file_expiring, "tls_file_expiring", 1, 1min, 1min, "{detail}.", "{other}."},
     {Kind::untrusted_bridge, "untrusted_bridge", 1, 1min, 1h,
      "Claims to be a bridge, but is not listed in auth.trust. Its messages count as published "

@@ -249,7 +249,7 @@ class MachineRestore {
       print_note(
           "This node waits. 'tandemqctl promote --force' serves clients from the backup, and takes "
           "the other node back to it. If the other machine is lost, then run 'tandemqctl pair "
-          "replace'.");
+          "add node'.");
     return record;
   }
 

@@ -35,7 +35,7 @@ Result<void> save_imported_databases(const std::string& data_dir, const Imported
 Result<std::size_t> remove_imported(const AdminClient& client, const ImportedDatabase& items) {
   std::size_t count = 0;
   for (const std::string& name : items.clients) {
-    const auto session = client.ask("sessions show", {{"client", name}});
+    const auto session = client.ask("clients show", {{"client", name}});
     if (!session && session.error().cause == Error::Cause::no_broker)
       return tl::unexpected(session.error());
     if (!session || session->value("connected", true) ||

@@ -140,7 +140,7 @@ std::string time_left_text(Seconds left) {
 }
 
 void check_certificate(const CertificateFacts& facts, Report& report) {
-  constexpr const char* kRenew = ": renew it, then 'tandemqctl tls reload'";
+  constexpr const char* kRenew = ": renew it, then 'tandemqctl config reload'";
   const std::string named = "the certificate of " + facts.listener;
   const std::string left = time_left_text(facts.expires_in);
   if (!facts.problem.empty())
@@ -306,11 +306,11 @@ void check_sessions(const Facts& facts, Report& report) {
                   facts.idle_sessions, kIdleSessionAge, facts.idle_messages);
   if (facts.idle_messages > 0) text += fmt::format(", most for client '{}'", facts.idle_client);
   if (facts.idle_messages == 0 && facts.idle_sessions < kMany) return report.ok(text);
-  report.warning(
-      fmt::format("{}: 'tandemqctl sessions list --idle={}' lists them, 'tandemqctl sessions "
-                  "delete CLIENT' deletes one. They expire after limits.session_expiry_v3_s, or "
-                  "after the time that their client has asked for",
-                  text, kIdleSessionAge));
+  report.warning(fmt::format(
+      "{}: 'tandemqctl clients list --sessions --idle={}' lists them, 'tandemqctl sessions "
+      "delete CLIENT' deletes one. They expire after limits.session_expiry_v3_s, or "
+      "after the time that their client has asked for",
+      text, kIdleSessionAge));
 }
 
 void check_problems(const Facts& facts, Report& report) {

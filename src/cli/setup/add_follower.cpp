@@ -1,4 +1,4 @@
-// Runs `tandemqctl pair add-follower`, which makes a third machine at another site follow the pair.
+// Runs `tandemqctl pair add follower`, which makes a third machine at another site follow the pair.
 // That machine uses `pair join`, as the second node does.
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"

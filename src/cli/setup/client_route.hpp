@@ -26,7 +26,7 @@ struct ClientRoute {
   // The rest is empty for a running pair, whose settings have these values already.
   bool relay = false;
   std::vector<std::string> witness;  // The URLs of etcd.
-  bool adds_witness = false;         // `pair add-witness` follows at once.
+  bool adds_witness = false;         // `pair add witness` follows at once.
   std::string proxies;               // The value of the listeners' parameter `proxy`.
   std::vector<std::string> names;    // Further names for the certificate.
 
@@ -41,7 +41,7 @@ Result<std::string> move_command(const std::string& move_with, const std::string
 // the option to add or to leave out.
 Result<ClientRoute> parse_client_route(const Json& arguments, const Config& config,
                                        const std::string& scripts);
-// Returns the route of a running pair, for `pair replace`.
+// Returns the route of a running pair, for `pair add node`.
 ClientRoute client_route_of(const Config& config);
 
 // Returns the address of `first` to show for `pair join`, or an empty string if it has none.

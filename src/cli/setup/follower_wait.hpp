@@ -1,4 +1,4 @@
-// FollowerWait decides how long 'pair add-follower' waits for a new follower. A first sync may take
+// FollowerWait decides how long 'pair add follower' waits for a new follower. A first sync may take
 // hours, so only a lack of progress ends the wait. Pure.
 #pragma once
 

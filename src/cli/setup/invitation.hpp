@@ -1,5 +1,5 @@
 // Shows a code, and waits for a machine that runs `pair join` with it. Used by the commands that
-// add a machine: `pair create`, `pair replace` and `pair add-follower`. The functions block the
+// add a machine: `pair create`, `pair add node` and `pair add follower`. The functions block the
 // main thread.
 #pragma once
 

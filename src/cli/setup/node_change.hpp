@@ -49,17 +49,13 @@ Result<std::string> change_node(const AdminClient& client, const Request& reques
 // Calls change_node(), prints its result, and returns the exit status.
 int run_node_change(const AdminClient& client, const Request& request, ChangePlanner plan);
 
-// Returns the change that gives this node or its peer a new address.
-Result<NodeChange> plan_set_address(const AdminClient&, const Request&, const NodeBefore&);
-// Returns the change that moves replication into another network.
-Result<NodeChange> plan_set_network(const AdminClient&, const Request&, const NodeBefore&);
-// Returns the change that sets or clears failover.gateway.
-Result<NodeChange> plan_set_gateway(const AdminClient&, const Request&, const NodeBefore&);
+// Returns the change of a node's address, the replication network or failover.gateway.
+Result<NodeChange> plan_pair_set(const AdminClient&, const Request&, const NodeBefore&);
 // Returns the change that configures a witness.
 Result<NodeChange> plan_witness_add(const AdminClient&, const Request&, const NodeBefore&);
 // Returns the change that removes the witness.
 Result<NodeChange> plan_witness_remove(const AdminClient&, const Request&, const NodeBefore&);
-// Returns the change that adds or removes a virtual IP, for `vip add` and `vip remove`.
+// Returns the change that adds or removes a virtual IP, for `vip add` and `vip delete`.
 Result<NodeChange> plan_vip(const AdminClient& client, const Request& request,
                             const NodeBefore& before);
 

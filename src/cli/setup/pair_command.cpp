@@ -1,4 +1,4 @@
-// Runs `tandemqctl pair create`, `replace`, `join`, `leave`, `plan` and `follower-key`. `create` is
+// Runs `tandemqctl pair create`, `add node`, `join`, `leave` and `key`. `create` is
 // itself the server that the other machine joins, so the broker needs no protocol for that.
 #include "base/fmt.hpp"
 #include "base/shell_word.hpp"
@@ -25,6 +25,7 @@
 #include "config/listeners/listener_url.hpp"
 #include "config/text_files.hpp"
 #include "config/vip_addresses.hpp"
+#include "failover/witness/link_witness.hpp"
 #include "failover/witness/witness_protocol.hpp"
 #include "replication/follower_key.hpp"
 
@@ -42,7 +43,7 @@ using Readers = ConfigFile::Readers;
 constexpr Seconds kSyncTimeout = 60s;
 constexpr const char* kWitnessAdvice =
     " Without a third machine as a witness, a cut between the nodes can leave two primaries, and a "
-    "node that boots alone waits for you. To add one, run 'tandemqctl pair add-witness'.";
+    "node that boots alone waits for you. To add one, run 'tandemqctl pair add witness'.";
 
 // ---------------------------------------------------------------- files
 
@@ -296,7 +297,7 @@ std::string leave_message(bool follows, bool in_sync, bool had_keepalived,
   if (in_sync)
     return fmt::format(
         "{}without data. {} serves the clients, and runs alone until 'tandemqctl "
-        "pair replace'.",
+        "pair add node'.",
         alone, other);
   return alone + (had_keepalived
                       ? "with all data. No machine has the virtual IP address any more: "
@@ -332,11 +333,11 @@ int run_pair_create(const AdminClient& client, const Request& request) {
     return print_error(
         "This machine is a node of the pair in replication.nodes. To replace the other node, start "
         "a new one with the same settings and an empty data.dir.");
-  const bool replaces = request.command->name == "pair replace";
+  const bool replaces = request.command->name == "pair add";
   const bool has_pair = !config.replication.peer.empty();
   if (has_pair != replaces)
     return print_error(has_pair ? fmt::format("This machine is a node of a pair already, with {}. "
-                                              "'tandemqctl pair replace' replaces the other node.",
+                                              "'tandemqctl pair add node' replaces the other node.",
                                               config.replication.peer)
                                 : "This machine is not a node of a pair: 'tandemqctl pair "
                                   "create' makes one.");
@@ -348,7 +349,7 @@ int run_pair_create(const AdminClient& client, const Request& request) {
   if (created != kExitOk || !route->adds_witness) return created;
   print_line(
       "The witness is next. Until it is added, a cut between the nodes can leave two primaries. If "
-      "this is interrupted, run 'tandemqctl pair add-witness'.");
+      "this is interrupted, run 'tandemqctl pair add witness'.");
   return run_add_witness(client, request);
 }
 
@@ -468,13 +469,15 @@ int run_pair_plan(const AdminClient&, const Request& request) {
   return kExitOk;
 }
 
-int run_follower_key(const AdminClient&, const Request& request) {
+int run_pair_key(const AdminClient&, const Request& request) {
   Config config;
   config.replication.secret_file = text_of(request.arguments, "secret_file");
   // Otherwise the error would advise the owner of a running pair to make a new secret.
   if (const auto file = read_text_file(config.replication.secret_file); !file)
     return print_error(file.error().text + "; name the pair's replication.secret_file");
-  auto text = follower_key_text(config);
+  auto text = text_of(request.arguments, "part") == "follower"
+                  ? follower_key_text(config)
+                  : read_secrets(config.replication.secret_file).map(witness_key_text);
   if (!text) return print_error(text.error());
   text->pop_back();  // print_line() ends the line.
   print_line(request.json ? json_text(Json{{"key", *text}}) : *text);

@@ -1,4 +1,4 @@
-// Plans `tandemqctl pair set address`, `network` and `gateway`, and `witness add` and `remove`.
+// Plans `tandemqctl pair set address`, `network` and `gateway`, and `witness add` and `delete`.
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
@@ -78,15 +78,15 @@ Result<void> check_new_witness(const NodeBefore& before, const SettingValues& se
       if (auto set = set_value(config, *find_option(key), value); !set) return set;
   if (has_witness(before.config) && before.config.witness.address != config.witness.address)
     return failure(
-        "The pair has another witness. Run 'tandemqctl pair remove-witness' first, or replace it "
-        "with 'tandemqctl pair add-witness'.");
+        "The pair has another witness. Run 'tandemqctl witness delete --both' first, or replace it "
+        "with 'tandemqctl pair add witness'.");
   const auto entry = probe_witness(config);
   if (!entry) return tl::unexpected(entry.error());
   const bool was_set = has_witness(before.config);
   if (!entry->record && was_set && before.config.witness.etcd != config.witness.etcd)
     return failure(
         "The pair has a witness, and this etcd does not have its record. To move to another "
-        "etcd, run 'tandemqctl witness remove' on both nodes first.");
+        "etcd, run 'tandemqctl witness delete' on both nodes first.");
   const std::string peer = text_of(peer_status(before), "node");
   if (entry->record && !peer.empty() && entry->record->primary != config.node_id &&
       entry->record->primary != peer)
@@ -120,12 +120,8 @@ Result<void> check_removal(const NodeBefore& before) {
   return check_same_version(before);
 }
 
-}  // namespace
-
-Result<NodeChange> plan_set_address(const AdminClient&, const Request& request,
-                                    const NodeBefore& before) {
-  const std::string node = text_of(request.arguments, "node");
-  const std::string address = text_of(request.arguments, "address");
+Result<NodeChange> plan_set_address(const std::string& node, const std::string& address,
+                                    const Request& request, const NodeBefore& before) {
   const bool is_own = node == before.config.node_id;
   const std::string peer = text_of(peer_status(before), "node");
   if (!is_own && !peer.empty() && node != peer)
@@ -146,10 +142,10 @@ Result<NodeChange> plan_set_address(const AdminClient&, const Request& request,
   return change;
 }
 
-Result<NodeChange> plan_set_network(const AdminClient&, const Request& request,
+Result<NodeChange> plan_set_network(const std::string& network, const Request& request,
                                     const NodeBefore& before) {
-  auto plan = plan_network(before.config, text_of(request.arguments, "network"),
-                           text_of(request.arguments, "peer"), before.addresses);
+  auto plan =
+      plan_network(before.config, network, text_of(request.arguments, "peer"), before.addresses);
   if (!plan) return tl::unexpected(plan.error());
   const std::string peer = plan->at("replication.peer").front();
   NodeChange change{fmt::format("this node replicates between {} and {}",
@@ -161,23 +157,36 @@ Result<NodeChange> plan_set_network(const AdminClient&, const Request& request,
   return change;
 }
 
-Result<NodeChange> plan_set_gateway(const AdminClient&, const Request& request,
-                                    const NodeBefore& before) {
-  auto gateways = words_at(request.arguments, "address");
-  if (!gateways) return tl::unexpected(gateways.error());
-  if (*gateways == std::vector<std::string>{"none"}) gateways->clear();
-  for (const std::string& one : *gateways)
+Result<NodeChange> plan_set_gateway(std::vector<std::string> gateways, const NodeBefore& before) {
+  if (gateways == std::vector<std::string>{"none"}) gateways.clear();
+  for (const std::string& one : gateways)
     if (!is_third_machine(one, before.config, before.files.keepalived_conf, before.addresses))
       return failure(one + " cannot be a gateway: name a third machine, such as the router.");
-  const std::string names = join(*gateways);
+  const std::string names = join(gateways);
   NodeChange change{names.empty() ? "this node has no gateway" : "this node pings " + names,
-                    {{"failover.gateway", *gateways}}};
-  change.check = [all = *gateways]() -> Result<void> {
+                    {{"failover.gateway", gateways}}};
+  change.check = [all = gateways]() -> Result<void> {
     for (const std::string& one : all)
       if (auto answered = check_pings(one); !answered) return answered;
     return {};
   };
   return change;
+}
+
+}  // namespace
+
+Result<NodeChange> plan_pair_set(const AdminClient&, const Request& request,
+                                 const NodeBefore& before) {
+  const std::string part = text_of(request.arguments, "part");
+  const auto values = words_at(request.arguments, "value");
+  if (!values) return tl::unexpected(values.error());
+  if (part == "network" && values->size() == 1)
+    return plan_set_network(values->front(), request, before);
+  if (part == "network") return failure("'pair set network' takes one NETWORK.");
+  if (request.arguments.contains("peer")) return failure("Only 'pair set network' takes --peer.");
+  if (part == "gateway") return plan_set_gateway(*values, before);
+  if (values->size() != 2) return failure("'pair set address' takes NODE and ADDRESS.");
+  return plan_set_address(values->front(), values->back(), request, before);
 }
 
 Result<NodeChange> plan_witness_add(const AdminClient& client, const Request& request,

@@ -1,4 +1,4 @@
-// Plans `tandemqctl vip add` and `vip remove` for this machine. A primary switches over first, so
+// Plans `tandemqctl vip add` and `vip delete` for this machine. A primary switches over first, so
 // keepalived and the broker change only on a standby.
 #include "base/fmt.hpp"
 #include "cli/setup/machine_facts.hpp"

@@ -42,7 +42,7 @@ Result<Json> status_in_sync(const AdminClient& client) {
   if (part_of(*status, "peer").value("in_sync", false)) return status;
   return failure(
       "The nodes of the pair are not in sync: try again when they are. If the other node is lost, "
-      "'tandemqctl witness remove --alone' removes the witness from this one.");
+      "'tandemqctl witness delete --alone' removes the witness from this one.");
 }
 
 // Gives this node the witness at `address`, or none if that is empty.
@@ -128,7 +128,7 @@ std::vector<std::string> witness_blockers(const AdminClient& client, Request req
   request.arguments = {{"dry_run", true}};
   const auto removable = change_node(client, request, plan_witness_remove);
   if (removable) return {};
-  return {fmt::format("'pair add-witness' cannot remove the old witness from {}. {}",
+  return {fmt::format("'pair add witness' cannot remove the old witness from {}. {}",
                       config.node_id, removable.error().text)};
 }
 
@@ -198,14 +198,6 @@ int run_witness_apply(const AdminClient& client, const Request& request) {
   if (!*text || (!(*text)->empty() && !parse_witness_address(**text)))
     return print_error(path + " does not hold a request to change the witness.");
   return print_message(request, set_own_witness(client, request, **text));
-}
-
-int run_witness_key(const AdminClient&, const Request& request) {
-  const auto secrets = read_secrets(text_of(request.arguments, "secret_file"));
-  if (!secrets) return print_error(secrets.error());
-  const std::string text(trim(witness_key_text(*secrets)));
-  print_text((request.json ? json_text(Json{{"key", text}}) : text) + "\n");
-  return kExitOk;
 }
 
 }  // namespace tandemq

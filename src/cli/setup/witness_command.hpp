@@ -13,6 +13,5 @@ int run_add_witness(const AdminClient& client, const Request& request);
 int run_remove_witness(const AdminClient& client, const Request& request);
 // Runs `witness apply`, which makes the change that the other node has requested.
 int run_witness_apply(const AdminClient& client, const Request& request);
-int run_witness_key(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

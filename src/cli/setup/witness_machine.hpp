@@ -8,7 +8,7 @@
 
 namespace tandemq {
 
-// Makes this machine a witness for the pair in `offer`, which `pair add-witness` has sent, and
+// Makes this machine a witness for the pair in `offer`, which `pair add witness` has sent, and
 // returns the exit status. Nothing is changed if either side fails.
 int join_as_witness(PairWire& wire, const Json& offer);
 // Returns whether the settings of this machine make it a witness.

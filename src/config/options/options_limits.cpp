@@ -188,7 +188,8 @@ constexpr ConfigOption kLimitOptions[] = {
      "How long the persistent session of an MQTT 3 client (Clean Session 0) and its queued "
      "messages are kept after it disconnects, in seconds; 2592000 is 30 days. MQTT 5 clients "
      "choose this time themselves. 0 keeps sessions forever, so clients that use a new client id "
-     "each time will fill the disk. 'tandemqctl sessions list --idle=7d' finds such sessions."},
+     "each time will fill the disk. 'tandemqctl clients list --sessions --idle=7d' finds such "
+     "sessions."},
 
     {"mqtt.max_qos", [](Config& c) -> ConfigField { return &c.limits.max_qos; }, number(0, 2),
      kLive,

@@ -112,7 +112,7 @@ constexpr ConfigOption kPairOptions[] = {
      "primary only through 'tandemqctl promote'. Leave replication.peer empty."},
     {"follower.key_file", [](Config& c) -> ConfigField { return &c.follower.key_file; }, any(),
      kAfterRestart,
-     "On a follower, the file with the key that 'tandemqctl pair follower-key' prints. The key "
+     "On a follower, the file with the key that 'tandemqctl pair key follower' prints. The key "
      "authenticates only the link between the sites, so the follower does not need the pair's "
      "secret. If empty, the key is derived from replication.secret_file."},
 
@@ -178,7 +178,7 @@ constexpr ConfigOption kPairOptions[] = {
     {"witness.address", [](Config& c) -> ConfigField { return &c.witness.address; }, any(),
      kAfterRestart,
      "The built-in witness of this pair, which makes failover safe in any network partition, as "
-     "HOST:PORT/NAME. NAME identifies the pair at the witness. 'tandemqctl pair add-witness' sets "
+     "HOST:PORT/NAME. NAME identifies the pair at the witness. 'tandemqctl pair add witness' sets "
      "it on both nodes. With a witness, failover.policy = fence still runs its command before a "
      "takeover, and manual still waits for the operator."},
     {"witness.listen", [](Config& c) -> ConfigField { return &c.witness.listen; }, any(),
@@ -189,7 +189,7 @@ constexpr ConfigOption kPairOptions[] = {
     {"witness.keys_dir", [](Config& c) -> ConfigField { return &c.witness.keys_dir; }, any(),
      kAfterRestart,
      "On a witness, the directory with a file NAME.key for each pair that may use it. "
-     "'tandemqctl pair join' writes the file, and 'tandemqctl pair witness-key' prints its "
+     "'tandemqctl pair join' writes the file, and 'tandemqctl pair key witness' prints its "
      "content."},
     {"witness.etcd", [](Config& c) -> ConfigField { return &c.witness.etcd; }, any(), kAfterRestart,
      "The URL of etcd, which is the witness in place of witness.address: http://HOST:PORT "

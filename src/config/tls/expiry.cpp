@@ -107,7 +107,7 @@ std::string Expiry::finding(Instant now) const {
 
 std::string Expiry::remedy() const {
   return fmt::format("{}. Then {}", kExpiryTexts[static_cast<std::size_t>(kind)].action,
-                     needs_restart ? "restart that node" : "run 'tandemqctl tls reload'");
+                     needs_restart ? "restart that node" : "run 'tandemqctl config reload'");
 }
 
 Lifetime lifetime_of(const X509* certificate) {

@@ -74,7 +74,7 @@ async function createToken() {
     title: 'Create an API token', submit: 'Review',
     fields: html`<${NameField} hint="The script that uses the token." /><${RoleField} initial="viewer" />
       <${Field} name="days" label="Valid for" options=${LIFETIMES} initial="365" /><${OwnPasswordField} />`,
-    onSubmit: (values) => save('token create', { ...values, days: Number(values.days) },
+    onSubmit: (values) => save('token add', { ...values, days: Number(values.days) },
       { title: `Create ${values.name}`, submit: 'Create token', done: 'The token has been created.' }),
   });
   const secret = rows?.at(-1).token;
@@ -84,7 +84,7 @@ async function createToken() {
   }
 }
 
-const revokeToken = ({ name }) => save('token revoke', { name }, {
+const revokeToken = ({ name }) => save('token delete', { name }, {
   title: `Revoke ${name}`, submit: 'Revoke token', danger: true, done: `${name} has been revoked.`,
   extra: html`<${Notice} tone="warn">Scripts that use this token stop working at once.<//>`,
 });

@@ -30,7 +30,7 @@ const remove = ({ name, queued, refused_kept: kept = 0 }) => formDialog({
   fields: html`<${Field} type="checkbox" name="force" required=${queued + kept > 0}
     label=${queued + kept > 0 ? `Also delete ${plural(queued + kept, 'waiting message')}` : 'Also delete waiting messages'} />`,
   onSubmit: async ({ force }) => {
-    const [{ remote }] = await run('bridge remove', { name, force });
+    const [{ remote }] = await run('bridge delete', { name, force });
     toast(`Removed. At the other site, ${remote}.`);
     go('bridges');
   },
@@ -45,7 +45,7 @@ function Actions({ bridge, isManaged, small }) {
     ? button('play', 'Resume', { onClick: () => run('bridge resume', { name }) })
     : button('pause', 'Pause', { onClick: () => { pause(bridge); } }))}
     ${runs && !isManaged && may('bridge set') && button('edit', 'Edit', { href: link('bridges', 'edit', name) })}
-    ${(!runs || !(small || isManaged)) && may('bridge remove') && button('trash', 'Remove', { danger: true, onClick: () => { remove(bridge); } })}`;
+    ${(!runs || !(small || isManaged)) && may('bridge delete') && button('trash', 'Remove', { danger: true, onClick: () => { remove(bridge); } })}`;
 }
 
 function BridgeList() {

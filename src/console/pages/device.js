@@ -27,8 +27,8 @@ function Actions({ client, name, session }) {
     () => { toast('The session was deleted.'); go('devices'); }, true)}`;
 }
 
-function Details({ client, session }) {
-  const { record: connection } = useCommand(session.connected ? 'clients show' : null, { client });
+function Details({ session }) {
+  const connection = session.protocol ? session : null;
   const expiry = cell(session, { key: 'expiry_s', show: 'seconds' });
   const kept = expiry === 'never' ? 'Persistent, never expires' : `Persistent, kept for ${expiry} offline`;
   return html`<${Card} title="Details"><${Facts} items=${[
@@ -73,7 +73,7 @@ const Queue = ({ client }) => html`<${Table} command="queue peek" args=${{ clien
 function Trace({ client }) {
   const [rows, setRows] = useState([]);
   const [isPaused, setPaused] = useState(false);
-  const { state, error } = useStream(isPaused ? null : 'trace start', { subject: 'client', value: client },
+  const { state, error } = useStream(isPaused ? null : 'trace', { subject: 'client', value: client },
     (fresh) => setRows((old) => [...fresh.toReversed(), ...old].slice(0, TRACE_ROWS)));
   return html`${error && html`<${Notice} tone="bad">${sentence(error)}<//>`}
     <${Table} rows=${rows} label="Live trace" columns=${[{ key: 'at', title: 'Time', show: 'time', sort: false },
@@ -95,11 +95,11 @@ const Diagnosis = ({ explained }) => html`<${Card} title="Diagnosis" description
 
 export function Device({ client }) {
   const name = harmless(shorten(client, NAME_MAX));
-  const { record: session, error } = useCommand('sessions show', { client });
+  const { record: session, error } = useCommand('clients show', { client });
   const explained = useCommand(may('explain') ? 'explain' : null, { client });
   const views = [
     may('explain') && ['History', History], session && ['Subscriptions', Subscriptions],
-    session && may('queue peek') && ['Queue', Queue], may('trace start') && ['Live trace', Trace]].filter(Boolean);
+    session && may('queue peek') && ['Queue', Queue], may('trace') && ['Live trace', Trace]].filter(Boolean);
   const [chosen, setChosen] = useState(null);
   const [current, View] = views.find(([label]) => label === chosen) ?? views[0] ?? [];
   const badge = session && html`<${Badge} tone=${session.connected ? 'good' : undefined}>
@@ -109,7 +109,7 @@ export function Device({ client }) {
         ${session && html`<${Actions} client=${client} name=${name} session=${session} />`}`}>
     <div class="device-top">
       ${may('explain') && html`<${Diagnosis} explained=${explained} />`}
-      ${session && html`<${Details} client=${client} session=${session} />`}
+      ${session && html`<${Details} session=${session} />`}
       ${!session && error && html`<${Card}><${Empty} icon="devices" title="No session to show" text=${sentence(error)} /><//>`}
     </div>
     ${views.length > 0 && html`<div class="device-views">

@@ -12,7 +12,7 @@ export function Load({ details }) {
   const [period, setPeriod] = useDraft('overview range', PERIODS[0][0]);
   const load = useLoad({ period });
   // The last point of a chart may be an average, or older than an outage.
-  const now = useCommand('history', { minutes: 1, rows: 6 }, { every: SAMPLE_MS }).rows?.at(-1) ?? {};
+  const now = useCommand('history', { minutes: 1, limit: 6 }, { every: SAMPLE_MS }).rows?.at(-1) ?? {};
   const dropped = load.samples?.length > 0 ? load.samples.reduce((sum, row) => sum + (row.dropped ?? 0), 0) : null;
   return html`<div class="load-head"><h2>Load</h2>
       <${Segments} label="Time range" options=${PERIODS} value=${period} onInput=${setPeriod} /></div>

@@ -17,7 +17,7 @@ const rollBack = (version, newest) => save('config rollback', { version }, {
 });
 
 function Version({ version, at, author }) {
-  const changes = useCommand('config changes', { version }, { every: 0 });
+  const changes = useCommand('config history', { version }, { every: 0 });
   return html`<${Facts} items=${[['Saved', dayAndTime(at)], ['By', authorText(author)]]} />
     <${Loaded} of=${changes}>${({ rows }) => html`<${Diff} lines=${rows} />`}<//>`;
 }

@@ -26,7 +26,7 @@ function stateOf(sink, problems) {
 function Sink({ sink, parts, problems }) {
   const { client, persistent } = sink;
   const hasSession = persistent || sink.state === 'connected';
-  const { record: queue, error } = useCommand(hasSession ? 'queue show' : null, { client });
+  const { record: queue, error } = useCommand(hasSession ? 'clients show' : null, { client });
   const { rows: filters } = useCommand(hasSession ? 'subscriptions list' : null, { client, limit: FILTERS_MAX }, { every: LIST_MS });
   const [tone, label] = stateOf(sink, problems);
   const limits = queue && [queue.max_messages && plural(queue.max_messages, 'message'), queue.max_bytes && bytes(queue.max_bytes)];

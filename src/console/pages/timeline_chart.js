@@ -38,7 +38,7 @@ export function useLoad(range) {
   args.since ??= timeArgument(0);
   const length = range.until ? range.until - (range.since ?? 0) : Date.now() - periodStart(range);
   const options = { every: length < 2 * HOUR_MS ? SAMPLE_MS : POLL_MAX_MS, keep: true };
-  const { rows, error } = useCommand('history', { ...args, rows: POINTS }, options);
+  const { rows, error } = useCommand('history', { ...args, limit: POINTS }, options);
   // Outages have a request of their own, so that many problems cannot hide them.
   const outages = useEvents({ ...args, kind: 'outage', limit: MARKS_MAX }, options);
   const others = useEvents({ ...args, kind: 'problem,change', limit: MARKS_MAX }, options);

@@ -153,7 +153,7 @@ class ListenerTranslator {
                                                 certificate, value("keyfile"), listener_.port)
                                   : fmt::format(
                                         "Copy {} and {} over the listener's cert and key, and run "
-                                        "'tandemqctl tls reload'",
+                                        "'tandemqctl config reload'",
                                         certificate, value("keyfile"));
     return steps +
            " after each renewal; with certbot, do that in the --deploy-hook. See "
@@ -228,7 +228,7 @@ class ListenerTranslator {
     if (!has("crlfile")) return {};
     if (auto added = add_file("crlfile", "crl", ".crl", false); !added) return added;
     note_renewal("crlfile",
-                 fmt::format("Write each new list to {}, and run 'tandemqctl tls reload'.",
+                 fmt::format("Write each new list to {}, and run 'tandemqctl config reload'.",
                              out_.parameters.back().second));
     return {};
   }

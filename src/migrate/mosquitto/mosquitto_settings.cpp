@@ -202,7 +202,7 @@ class SettingsReader {
     if (value == "none") note(Kind::not_needed, place + "errors are always logged.");
     if (kMosquittoLogLevels[type->second] == "debug")
       note(Kind::differs,
-           place + "packets and subscriptions are not logged. Use 'tandemqctl trace start'.");
+           place + "packets and subscriptions are not logged. Use 'tandemqctl trace'.");
     settings_.log_level = std::max(settings_.log_level, type->second);
   }
 

@@ -175,7 +175,7 @@ TEST_CASE("a certificate of a listener that is bad, or will soon be, is told wit
   one.expires_in = Days(14) - 1s;
   CHECK(found(facts, "certificates", Diagnosis::Level::warning, "expires in 13 days"));
   one.expires_in = -1s;
-  CHECK(found(facts, "certificates", Diagnosis::Level::error, "tandemqctl tls reload"));
+  CHECK(found(facts, "certificates", Diagnosis::Level::error, "tandemqctl config reload"));
   one.problem = "cert = '/a': cannot be read";
   CHECK(found(facts, "certificates", Diagnosis::Level::error, "cannot be read; tandemqd does not"));
 }

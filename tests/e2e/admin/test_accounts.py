@@ -53,7 +53,7 @@ def test_a_login_survives_a_failover_and_a_logout_ends_it_on_both_nodes(pair):
     assert anna.call("status")[1]["role"] == "standby"
     logged_in(second, "anna")  # Neither needs a primary.
     both.promote(second)
-    assert anna.call("token create", name="ci", role="viewer", password=PASSWORD)[0] == 200
+    assert anna.call("token add", name="ci", role="viewer", password=PASSWORD)[0] == 200
     first.launch()
     both.await_sync()
     assert anna.at(first).call("status")[0] == 200
@@ -64,7 +64,7 @@ def test_a_revocation_ends_sessions_and_streams_and_no_rollback_undoes_it(daemon
     one = daemon(ANY_PORT)
     ctl = ctl_of(one)
     add_account(one, "ben")
-    token = ctl.text("token", "create", "ci", "--role=viewer", "--days=2").strip()
+    token = ctl.text("token", "add", "ci", "--role=viewer", "--days=2").strip()
     [listed] = ctl.rows("token", "list")
     assert listed["expires_at"] - listed["created_at"] == 2 * 86_400_000
     version = one.ask("config version")["version"]
@@ -76,7 +76,7 @@ def test_a_revocation_ends_sessions_and_streams_and_no_rollback_undoes_it(daemon
     assert all(json.loads(stream.readline())["role"] == "primary" for stream in streams)
     add_account(one, "anna")
     ctl.text("admin", "delete", "ben")
-    ctl.text("token", "revoke", "ci")
+    ctl.text("token", "delete", "ci")
     assert [caller.call("status")[0] for caller in callers] == [401, 401]
     for stream in streams:
         wait_until(lambda s=stream: not s.readline(), "the stream to end")
@@ -93,7 +93,7 @@ def test_the_console_asks_for_the_password_again_and_keeps_the_last_admin(daemon
     add_account(one, "anna")
     anna = logged_in(one, "anna")
     for wrong in ({}, {"password": "a wrong one"}):
-        assert anna.call("token create", name="ci", role="admin", **wrong)[0] == 403
+        assert anna.call("token add", name="ci", role="admin", **wrong)[0] == 403
     assert anna.call("token list") == (200, [])
     for status, refusal in (anna.call("admin delete", name="anna", author="root"),
                             anna.call("admin set", name="anna", role="viewer", password=PASSWORD)):
@@ -199,7 +199,7 @@ def test_polling_and_streams_do_not_keep_an_idle_session_alive_on_either_node(pa
     first, second = both.primary, both.standby
     add_account(first, "anna")
     script = Browser(http_port(first),
-                     token=ctl_of(first).text("token", "create", "ci", "--role=viewer").strip())
+                     token=ctl_of(first).text("token", "add", "ci", "--role=viewer").strip())
     active = logged_in(first, "anna")
     ctl_of(first).text("config", "set", "auth.console_idle_timeout_s", "4")
     # A session takes its timeout from the node at which it logs in.
@@ -240,8 +240,8 @@ def test_a_viewers_password_changes_neither_defeat_a_save_nor_fill_the_history(p
     for node in (both.primary, both.standby):
         added = ctl_of(node).rows("config", "history")[len(before):]
         assert [row["version"] for row in added] == [version + 3, version + 4]
-    assert "vera" in ctl.text("config", "changes", str(version + 3))
-    assert "vera" not in ctl.text("config", "changes", str(version + 4))
+    assert "vera" in ctl.text("config", "history", str(version + 3))
+    assert "vera" not in ctl.text("config", "history", str(version + 4))
     assert "'7' to '5'" in ctl.text("config", "rollback", str(version + 1))
 
 

@@ -51,8 +51,8 @@ def test_the_first_rules_come_with_a_warning_and_deny_everything_else(daemon, tm
     assert one.ask("acl show")["set"] is False
     draft = written(tmp_path / "draft", "pattern readwrite own/%c\n")
     ctl = ctl_of(one)
-    for command, key in (("preview", "note"), ("set", "change")):
-        rows = ctl.rows("acl", command, f"--file={draft}")
+    for command, key in (("check --preview", "note"), ("set", "change")):
+        rows = ctl.rows("acl", *command.split(), f"--file={draft}")
         assert any("do not allow is denied" in row[key] for row in rows), rows
     with one.connected(V5, "press") as press:
         assert press.subscribe("own/press", "other").codes == [0, 0x87]

@@ -40,7 +40,8 @@ def hook():
 
 def set_up_mail(node, mail, *options, password=MAIL_PASSWORD):
     return ctl_of(node).text(
-        "alert", "set", f"--smtp={mail.url}", "--smtp-tls=required", f"--smtp-user={MAIL_USER}",
+        "config", "set", "--alerts", f"--smtp={mail.url}", "--smtp-tls=required",
+        f"--smtp-user={MAIL_USER}",
         "--from=mq@example.com", *(options or ["--to=anna@example.com"]), input=password.encode())
 
 
@@ -167,7 +168,7 @@ def test_a_node_that_starts_alone_and_waits_sends_the_command_and_its_risk(pair,
     nodes = pair(policy="heartbeat")
     nodes.await_sync()
     a, b = nodes.nodes
-    ctl_of(a).text("alert", "set", f"--webhook={hook.url}")
+    ctl_of(a).text("config", "set", "--alerts", f"--webhook={hook.url}")
     nodes.until(lambda: channels(b), "the channel on the standby")
     b.stop()
     a.kill()

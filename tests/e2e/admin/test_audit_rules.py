@@ -17,7 +17,7 @@ from support.wait import wait_until
 URLS = ("mqtt://user:planted@host", "https://host/planted?key=planted")
 CONTENTS = ("payload", "payload_base64", "rules", "text")
 # The last words of the commands that need an admin, but only read.
-READING = ("list", "show", "history", "changes", "diff", "settings", "status", "check", "preview")
+READING = ("list", "show", "history", "diff", "settings", "status", "check", "preview")
 
 
 def trail(node):
@@ -71,7 +71,7 @@ def test_both_nodes_name_who_changed_what(nodes, monkeypatch, tmp_path):
         await_line(primary, "user=anna", "address=127.0.0.1:", part)
     await_line(primary, "config_changed", "anna, console", "limits.max_inflight: ", "to '77'")
 
-    token = primary.ask_rows("token create", name="robot", role="admin")[-1]["token"]
+    token = primary.ask_rows("token add", name="robot", role="admin")[-1]["token"]
     bridge = "[west]\naddress = ws://127.0.0.1:1/planted\nuser = u\npassword = planted\n"
     robot = Browser(http_port(primary), token=token)
     assert robot.call("bridge set", text=bridge + "topic = a out 1\n")[0] == 200

@@ -226,10 +226,10 @@ def test_the_history_goes_on_after_a_failover(consoles):
     browser = browser_at(pair.standby)
     browser.log_in(code_of(pair.primary))
     pair.until(lambda: pair.standby.ask("history"), "a sample at the standby")
-    sample = browser.call("history", minutes=1440, rows=8640)[1][0]
+    sample = browser.call("history", minutes=1440, limit=8640)[1][0]
     assert sample["memory_bytes"] > 1_000_000 and len(sample) == 15
     pair.switch_over(pair.primary)
-    assert browser.call("history", minutes=1440, rows=8640)[1][0] == sample
+    assert browser.call("history", minutes=1440, limit=8640)[1][0] == sample
 
 
 def test_beyond_loopback_the_console_wants_tls(daemon, tmp_path):

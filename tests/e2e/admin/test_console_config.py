@@ -128,7 +128,7 @@ def test_a_setting_outlasts_reloads_and_a_restart_and_is_rolled_back(pair):
     assert len(direct("config history")) == 2
 
     direct("config unset", key=key)
-    assert direct.lines("config changes", version=3) == f"{key}: '7' to '100'"
+    assert direct.lines("config history", version=3) == f"{key}: '7' to '100'"
     assert "'100' to '5'" in direct.lines("config rollback", version=1, dry_run=True)
     direct("config rollback", version=1, if_version=3)
     assert direct.setting(key)["value"] == "5"

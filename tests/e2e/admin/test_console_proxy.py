@@ -52,7 +52,7 @@ def test_a_login_and_merged_streams_pass_a_plain_proxy(daemon, tmp_path, scheme)
         edge.publish(sparkplug.topic("NBIRTH", "oven"), sparkplug.aliased(0, "celsius"), qos=1)
         lines = map(json.loads, browser.open("POST", "/mq/v1/streams", [
             {"command": "topics follow", "arguments": {"topic": data}},
-            {"command": "trace start", "arguments": {"subject": "client", "value": "none"}}], own))
+            {"command": "trace", "arguments": {"subject": "client", "value": "none"}}], own))
         opened = set()
         while opened != {0, 1}:
             opened.add(next(lines)["stream"])

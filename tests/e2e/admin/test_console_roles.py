@@ -18,26 +18,26 @@ from support.wire import Will
 COMMANDS_OF = {
     "viewer": """status, problems, events, history, health, watch, find, clients list,
         clients show, clients top, devices list, topics list, topics watch, sparkplug,
-        sessions list, sessions show, subscriptions list, retained list, queue list, queue show,
-        drops, bridge list, bridge show, tls list, tls ca, vip list, witness show, diverged list,
+        sessions list, subscriptions list, retained list, queue list,
+        drops, bridge list, bridge show, tls list, tls ca, vip list, diverged list,
         store info""",
     "operator": """clients kick, sessions delete, retained get, retained delete, queue peek,
-        queue purge, publish, subscribe, topics values, topics follow, explain, trace start,
+        queue purge, publish, subscribe, topics values, topics follow, explain, trace,
         trace stop, bridge test, bridge pause, bridge resume, bridge retry, switchover, verify,
         diverged show, config version, alert list, alert test""",
-    "admin": """admin list, admin add, admin set, admin delete, token list, token create,
-        token revoke, passwd list, passwd set, passwd generate, passwd import, passwd delete,
+    "admin": """admin list, admin add, admin set, admin delete, token list, token add,
+        token delete, passwd list, passwd set, passwd generate, passwd import, passwd delete,
         acl show, acl test, acl check, acl preview, acl set, config show, config set, config unset,
-        config reload, config diff, config history, config changes, config rollback, tls set,
-        tls reload, log level, bridge set, bridge try, bridge settings, bridge remove,
-        bridge rename-site, promote, demote, fence, witness init, witness repair, diverged replay,
+        config reload, config diff, config history, config rollback, tls set,
+        log level, bridge set, bridge try, bridge settings, bridge delete,
+        bridge rename-site, promote, demote, fence, witness init, diverged replay,
         diverged dismiss, diverged delete, backup status, backup download, export, alert set""",
 }
 ROLES = list(COMMANDS_OF)
 LOWEST_ROLE = {name.strip(): role for role, names in COMMANDS_OF.items()
                for name in names.split(",")}
 # The last words of the commands with which an admin only reads.
-READING = ("list", "show", "history", "changes", "diff", "settings", "status", "export")
+READING = ("list", "show", "history", "diff", "settings", "status", "export")
 VALUES = {"client": "device", "topic": "state", "name": "west", "text": "e"}
 
 
@@ -48,7 +48,7 @@ def all_commands():
 
 
 def with_token(one, role):
-    token = one.ask_rows("token create", name=role, role=role)[-1]["token"]
+    token = one.ask_rows("token add", name=role, role=role)[-1]["token"]
     return Browser(http_port(one), token=token)
 
 
@@ -64,7 +64,7 @@ def read_everything(browser, role, versions=(1,)):
             continue
         arguments = {one["name"]: VALUES.get(one["name"], "x") for one in command["arguments"]
                      if one["required"] or (name, one["name"]) == ("explain", "client")}
-        calls = [{"version": one} for one in versions] if "version" in arguments else [arguments]
+        calls = [arguments] + [{"version": one} for one in versions if name == "config history"]
         responses[name] = json.dumps([browser.call(name, **one) for one in calls])
     return responses
 
@@ -93,7 +93,7 @@ def test_a_viewer_sees_no_payload(daemon):
     with one.connected(client_id="device", will=Will("gone", b"planted-will")) as client:
         client.publish("state", b"planted-payload", qos=1, retain=True)
         seen = read_everything(with_token(one, "viewer"), "viewer")
-    assert "state" in seen["retained list"] and "device" in seen["sessions show"]
+    assert "state" in seen["retained list"] and "device" in seen["clients show"]
     assert [name for name, text in seen.items() if "planted" in text] == []
 
 
@@ -112,7 +112,7 @@ def test_no_stored_secret_is_in_a_response_the_audit_trail_or_the_log(daemon, tm
     assert anna.call("login", user="planted-typo", password="planted-wrong")[0] == 401
     assert anna.call("login", user="anna", password="planted-first")[0] == 200
     assert anna.call("password", old="planted-first", new="planted-second")[0] == 200
-    token = anna.call("token create", name="ci", role="admin",
+    token = anna.call("token add", name="ci", role="admin",
                       password="planted-second")[1][-1]["token"]
     bridge = f"[west]\naddress = mqtt://{nobody}\nuser = u\npassword = planted-bridge\n"
     status, saved = anna.call("bridge set", text=bridge + "topic = a out 1\n")

@@ -108,16 +108,16 @@ def test_a_client_is_listed_shown_and_kicked(started):
     assert ctl.record("clients", "kick", "meter") == {"kicked": "meter"}
     assert client.receive().reason == 0x98
     assert "No client 'meter' is connected" in ctl.refused("clients", "kick", "meter")
-    session = ctl.record("sessions", "show", "meter")
+    session = ctl.record("clients", "show", "meter")
     assert session["connected"] is False and "suspended_at" in session
 
 
 def test_a_session_is_deleted(started):
     one, ctl = started
     queue_for(one, "away", ["1"])
-    assert "away" in [row["client"] for row in ctl.rows("sessions", "list")]
+    assert "away" in [row["client"] for row in ctl.rows("clients", "list", "--sessions")]
     ctl.text("sessions", "delete", "away", "--force")
-    assert "There is no session" in ctl.refused("sessions", "show", "away")
+    assert "There is no session" in ctl.refused("clients", "show", "away")
     assert ctl.rows("drops")[-1]["reason"] == "session_ended"
 
 
@@ -162,12 +162,12 @@ def test_retained_messages_are_listed_and_deleted_beyond_the_first_page(started)
 def test_a_queue_is_shown_peeked_at_and_purged(started):
     one, ctl = started
     queue_for(one, "away", ["1", "2", "3"])
-    shown = ctl.record("queue", "show", "away")
+    shown = ctl.record("clients", "show", "away")
     assert (shown["queued"], shown["inflight"]) == (3, 0)
     assert [row["payload"] for row in ctl.rows("queue", "peek", "away", "--limit=2")] == ["1", "2"]
     assert [row["payload"] for row in ctl.rows("queue", "peek", "away", "--skip=2")] == ["3"]
     assert ctl.record("queue", "purge", "away", "--force") == {"purged": 3}
-    assert ctl.record("queue", "show", "away")["queued"] == 0
+    assert ctl.record("clients", "show", "away")["queued"] == 0
     drops = ctl.rows("drops", "--client=away")
     assert [(row["reason"], row["topic"], row["count"]) for row in drops] == [("purged", "t", 3)]
     assert "No message was dropped" in ctl.rows("drops", "--client=somebody")[0]["note"]
@@ -228,7 +228,7 @@ def test_a_list_of_many_pages_is_complete(started):
 def test_a_trace_shows_a_client_until_it_is_stopped(started):
     one, ctl = started
     client = one.connected(client_id="watched")
-    stream = ctl.stream("trace", "start", "client", "watched")
+    stream = ctl.stream("trace", "client", "watched")
     try:
         wait_until(lambda: client.publish("t", "x", 1) and
                    select.select([stream.stdout], [], [], 0)[0], "the trace to begin")
@@ -237,8 +237,8 @@ def test_a_trace_shows_a_client_until_it_is_stopped(started):
         while " out" in row["text"]:  # It may have begun between a message and its answer.
             row = json.loads(stream.stdout.readline())
         assert (row["client"], row["topic"]) == ("watched", "t") and "PUBLISH in" in row["text"]
-        assert ctl.record("trace", "stop", "client", "somebody") == {"stopped": 0}
-        assert ctl.record("trace", "stop") == {"stopped": 1}
+        assert ctl.record("trace", "--stop", "client", "somebody") == {"stopped": 0}
+        assert ctl.record("trace", "--stop") == {"stopped": 1}
         assert stream.wait(TIMEOUT_S) == 0
     finally:
         end(stream)

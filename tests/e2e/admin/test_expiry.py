@@ -36,17 +36,17 @@ def test_a_revocation_list_that_expires_is_blamed_and_disconnects_nobody(daemon,
     authority, device = listener.authority, listener.authority.issue("press")
     broker = daemon(listener.asks_clients(crl=authority.crl(days(-6, 1))).option())
     [text] = await_problems(broker, "tls_file_expiring", 1).values()
-    assert "revocation list expires in" in text and "tls reload" in text
+    assert "revocation list expires in" in text and "config reload" in text
     with listener.connected(device) as client:
         authority.crl(PAST)
-        ctl_of(broker).text("tls", "reload")
+        ctl_of(broker).text("config", "reload")
         assert not logged_in(listener.client(device))
         [text] = await_problems(broker, "unverifiable_client", 1).values()
         assert "CRL has expired" in text and "Do not change the device" in text
         assert not problems(broker, "client_certificate")
         await_problems(broker, "tls_file_expired", 1)
         authority.crl()
-        ctl_of(broker).text("tls", "reload")
+        ctl_of(broker).text("config", "reload")
         await_problems(broker, "tls_file_expired", 0)
         assert not problems(broker, "tls_file_expiring")
         client.ping()
@@ -62,11 +62,11 @@ def test_a_missing_list_is_a_problem_before_a_device_needs_it(daemon, tmp_path):
     with listener.connected(authority.issue("press")) as client:
         for number, text in enumerate(faulty):
             lists.write_text(text)
-            ctl_of(broker).text("tls", "reload")
+            ctl_of(broker).text("config", "reload")
             ctl_of(broker).text("passwd", "set", f"user{number}", "--kind=scram", input=b"secret")
             assert "is missing" in await_problems(broker, "tls_file_expired", 1)["CN=authority"]
             authority.crl()
-            ctl_of(broker).text("tls", "reload")
+            ctl_of(broker).text("config", "reload")
             await_problems(broker, "tls_file_expired", 0)
         client.ping()
 

@@ -26,8 +26,8 @@ RUN_ELSEWHERE = {
     "make rpm": ("tests/e2e/packages/test_packages.py", 'make_and_copy(["rpm"'),
     "tandemqctl switchover":
         ("tests/e2e/packages/test_configuration.py", 'run("tandemqctl", "switchover")'),
-    "tandemqctl pair add-witness":
-        ("tests/e2e/packages/test_plant_witness.py", 'invitation=("add-witness",)'),
+    "tandemqctl pair add witness":
+        ("tests/e2e/packages/test_plant_witness.py", 'invitation=("add", "witness")'),
     "make image LOAD=docker": ("tests/e2e/long/test_docker.py", 'make("image", f"LOAD='),
 }
 

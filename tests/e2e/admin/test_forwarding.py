@@ -20,7 +20,7 @@ ABOUT_ONE_NODE = ("status", "problems", "events", "history", "health", "watch",
                   "promote", "demote", "switchover", "fence", "witness", "diverged", "store",
                   "backup", "config", "tls", "log")
 # A second call of these finds what the first one has done.
-ONLY_ONCE = ("import", "token create", "passwd set", "passwd generate")
+ONLY_ONCE = ("import", "token add", "passwd set", "passwd generate")
 VALUES = {"client": "device", "topic": "state", "filter": "state", "text": "dev"}
 # These differ between two calls on one node, too.
 CHANGING = ("at", "since", "first_lsn", "last_lsn", "local_digest", "peer_digest", "note")
@@ -129,7 +129,7 @@ def test_changes_and_streams_work_on_a_standby_and_the_primary_audits_the_caller
     assert one.primary.ask("retained get", topic="state")["payload"] == "on"
 
     file = write_bridge(tmp_path / "bridges.conf", free_port(), "a out 1")
-    assert "bridges: added west" in ctl.text("bridge", "apply", str(file))
+    assert "bridges: added west" in ctl.text("config", "apply", "--bridges", str(file))
     assert [row["name"] for row in ctl.rows("bridge", "list")] == ["west"]
 
 

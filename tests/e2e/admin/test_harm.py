@@ -50,12 +50,12 @@ def configured(path, text=""):
 
 def force(ctl, harm, *words):
     """Runs a command, which must announce its harm and change nothing without --force."""
-    version = ctl.record("config", "version")["version"]
+    version = ctl.record("config", "history", "--current")["version"]
     assert harm in ctl.text(*words, "--dry-run")
     assert harm in ctl.refused(*words)
-    assert ctl.record("config", "version")["version"] == version
+    assert ctl.record("config", "history", "--current")["version"] == version
     ctl.text(*words, "--force")
-    assert ctl.record("config", "version")["version"] == version + 1
+    assert ctl.record("config", "history", "--current")["version"] == version + 1
     return str(version + 1)
 
 
@@ -159,11 +159,11 @@ def test_a_bridge_abandons_no_remote_messages_without_force(daemon, tmp_path):
     for text in ("topic = t/# out 1\n", "topic = t/1 in 1\n", 'topic = t/# in 1 "" far/\n',
                  line + "client_id = new\n", line + "clean_session = true\n"):
         file.write_text(head + text)
-        for words in (("config", "reload"), ("bridge", "apply", str(file)),
+        for words in (("config", "reload"), ("config", "apply", "--bridges", str(file)),
                       ("bridge", "set", f"--text={head}{text}")):
             assert harm in ctl.refused(*words)
     broker.restart()
-    assert "clean_session" not in ctl.text("bridge", "settings")
+    assert "clean_session" not in ctl.text("bridge", "show", "--settings")
     for text in (line + "client_id = tandemq.west\n", 'topic = # in 2 near/ t/\n',
                  "topic = # both 1\n"):
         ctl.text("bridge", "set", f"--text={head}{text}")
@@ -196,5 +196,5 @@ def test_force_confirms_only_what_the_refusal_has_shown(daemon, tmp_path):
     assert "abandons" in ctl.refused("config", "reload", "--force")
     assert value_of(broker, QUEUE_LIMIT) == "10"
     assert not broker.ask("config items", name="acl")["set"]
-    assert "client_id" not in ctl.text("bridge", "settings")
+    assert "client_id" not in ctl.text("bridge", "show", "--settings")
     assert "+ client_id = new" in ctl.text("config", "reload", "--force")

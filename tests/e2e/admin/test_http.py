@@ -176,15 +176,14 @@ def test_a_process_that_hangs_is_not_alive(pair, tmp_path):
             wait_until(lambda: health(one, "live", may_hang=True)[0] == 200, "the recovery")
 
 
-@pytest.mark.parametrize("command", ["tls", "config"])
-def test_a_certificate_that_is_slow_to_read_does_not_hold_up_the_core(daemon, tmp_path, command):
+def test_a_certificate_that_is_slow_to_read_does_not_hold_up_the_core(daemon, tmp_path):
     """A pipe in its place is read until the test closes it."""
     server, pipe = Authority(tmp_path / "authority").issue("server"), tmp_path / "pipe"
     one = daemon(ANY_PORT, f"--listener=mqtts://127.0.0.1:0?cert={server.cert}&key={server.key}")
     os.mkfifo(pipe)
     server.cert.unlink()
     os.link(pipe, server.cert)
-    reload = ctl_of(one).stream(command, "reload")
+    reload = ctl_of(one).stream("config", "reload")
     try:
         with open(server.cert, "wb"):  # Returns when the daemon opens the pipe.
             assert codes(one) == [200, 200, 200]

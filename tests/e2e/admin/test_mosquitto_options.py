@@ -62,7 +62,7 @@ def test_an_mqtt_3_session_lasts_as_long_as_in_mosquitto(tmp_path, pki, line, ex
     with Setup(tmp_path, pki, OPEN + line) as setup:
         setup.start_imported()
         probes.connack(setup, wire.V311, "meter", clean=False)
-        assert setup.daemon.ask("sessions show", client="meter")["expiry_s"] == expiry_s
+        assert setup.daemon.ask("clients show", client="meter")["expiry_s"] == expiry_s
 
 
 def test_the_reported_command_renews_the_certificate_of_certbot(tmp_path, pki):

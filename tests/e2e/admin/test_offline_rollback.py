@@ -35,7 +35,7 @@ def test_a_stopped_pair_forgets_a_bridge(pair):
     for node in nodes.nodes:
         node.await_text("the rollback to version 1 is done")
         assert versions(node) == [1, 2, 3]
-        assert "no bridges" in ctl_of(node).text("bridge", "settings")
+        assert "no bridges" in ctl_of(node).text("bridge", "show", "--settings")
         assert not node.ask_rows("diverged list")
 
 
@@ -71,7 +71,7 @@ def test_the_rollback_outlasts_the_file_and_counts_its_harm(daemon, tmp_path):
     wait_until(lambda: not (broker.directory / "data/config.rollback").exists(), "the request to go")
     broker.restart()
     assert versions(broker) == [1, 2, 3, 4]
-    assert "no bridges" in ctl.text("bridge", "settings")
+    assert "no bridges" in ctl.text("bridge", "show", "--settings")
 
 
 def test_a_change_of_accounts_does_not_cancel_a_rollback(pair):

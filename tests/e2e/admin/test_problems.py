@@ -78,7 +78,7 @@ class Plant:
         wait_until(lambda: self.problems(kind), f"the problem {kind}", self.one.text, **timeout)
 
     def await_away(self, client_id):
-        wait_until(lambda: not self.one.ask("clients show", client=client_id),
+        wait_until(lambda: "address" not in (self.one.ask("clients show", client=client_id) or {}),
                    f"{client_id} to be gone")
 
 
@@ -356,7 +356,7 @@ def test_what_is_about_to_run_out(daemon, tmp_path, symptoms):
             stack.enter_context(one.connected())
         symptoms.expect(one, [
             (9, "certificate of the broker has expired", PROBLEMS,
-             f"{door.port} The certificate of this listener has expired ... tls reload"),
+             f"{door.port} The certificate of this listener has expired ... config reload"),
             (43, "alarm before the connections run out", PROBLEMS,
              "a 9 of 10 possible clients are connected ... limits.max_connections")])
         assert value(metrics(one), "tandemq_connections_max") == 10
@@ -427,7 +427,8 @@ def test_a_remedy_can_be_pasted_into_a_shell_whatever_the_client_id(plant, tmp_p
             keys.write(b"y\n")  # The remedy deletes messages, so it asks first.
             subprocess.run(["sh", "-c", f"{CTL} --socket={plant.ctl.socket} {words}"], cwd=tmp_path,
                            stdin=screen, stderr=screen, check=True)
-        assert not plant.ctl.rows("queue", "list") and not (tmp_path / "hacked").exists()
+        assert not plant.ctl.rows("clients", "list", "--queues")
+        assert not (tmp_path / "hacked").exists()
 
 
 def test_a_problem_is_over_when_its_remedy_was_followed(plant):
@@ -463,7 +464,7 @@ def test_explain_names_the_full_queue_that_blocks_a_topic(plant):
 
 def test_queues_are_chosen_by_user_address_topic_and_silence(plant):
     def chosen(*words):
-        return [row["client"] for row in plant.ctl.rows("queue", "list", *words)]
+        return [row["client"] for row in plant.ctl.rows("clients", "list", "--queues", *words)]
     with plant.device("office", 40, props=KEEP, user="line4", password="right") as office:
         office.subscribe(("hall/1", 1))
         office.disconnect()

@@ -90,6 +90,4 @@ def test_no_interface_is_missing(release, one):
     unpack(release, one, "data")
     start_with_files(release, one)
     promised = set((release / "interfaces.txt").read_text().splitlines())
-    # This command became part of `problems` before the release was published.
-    withdrawn = {line for line in promised if line.split()[1] in ("findings", "/v1/findings")}
-    assert sorted(promised - withdrawn - interfaces(one)) == []
+    assert sorted(promised - interfaces(one)) == []

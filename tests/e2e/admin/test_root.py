@@ -327,7 +327,7 @@ def test_doctor_and_keepalived_config_distrust_the_names_that_the_broker_gives(s
     bridges.write_text("[hub]\naddress = mqtt://127.0.0.1:1\ntopic = a out 1\nuser = u\n"
                        f"password_file = {run}/password\n")
     (run / "password").write_text("harmless\n")
-    site.ctl("bridge", "apply", bridges)
+    site.ctl("config", "apply", "--bridges", bridges)
     (run / "password").unlink()
     plant_link(run / "password", site.private / "secret")
     findings = site.ctl("--json", "doctor", status=None).splitlines()
@@ -349,7 +349,8 @@ def test_files_that_root_names_are_used_without_the_links_of_the_broker(site):
         site.ctl("import", directory / "export")
     plant_link(site.data / "file", secret)
     plant_link(site.data / "directory", site.private)
-    for words in (("import", site.data / "file"), ("bridge", "apply", site.data / "file"),
+    for words in (("import", site.data / "file"),
+                  ("config", "apply", "--bridges", site.data / "file"),
                   ("publish", "hall", f"--file={site.data}/file"),
                   ("export", f"--file={site.data}/directory/secret"),
                   ("passwd", "set", "anna", f"--password-file={site.data}/file"),

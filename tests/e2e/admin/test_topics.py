@@ -1,20 +1,32 @@
 """The live topic tree: values, also from the fast path, without a trace of the observer."""
 
+import contextlib
+import http.client
 import json
+import socket
 import threading
 
-from support.ctl import ctl_of, dropped, end
+from support.ctl import ctl_of, dropped
 from support.wait import wait_until
 
 
 class Stream:
     """Collects the rows of a command that never ends."""
 
-    def __init__(self, one, *words):
-        self.process, self.rows = ctl_of(one).stream(*words), []
-        self.reader = threading.Thread(
-            target=lambda: self.rows.extend(map(json.loads, self.process.stdout)), daemon=True)
+    def __init__(self, one, command, **arguments):
+        self.connection, self.rows = http.client.HTTPConnection("localhost"), []
+        self.connection.sock = socket.socket(socket.AF_UNIX)
+        self.connection.sock.connect(str(one.directory / "admin.sock"))
+        self.socket = self.connection.sock.dup()
+        self.connection.request("POST", "/v1/" + command.replace(" ", "/"), json.dumps(arguments))
+        self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
+
+    def read(self):
+        with (contextlib.suppress(http.client.IncompleteRead, ConnectionError),
+              self.connection.getresponse() as response):
+            while (line := response.readline()).endswith(b"\n"):
+                self.rows.append(json.loads(line))
 
     def await_row(self, **fields):
         return wait_until(lambda: next((row for row in list(self.rows)
@@ -24,18 +36,19 @@ class Stream:
         return self
 
     def __exit__(self, *_):
-        self.process.kill()
+        self.socket.shutdown(socket.SHUT_RDWR)
         self.reader.join()
-        end(self.process)
+        self.socket.close()
+        self.connection.close()
 
 
 def test_an_open_branch_shows_last_values_and_its_observer_is_no_client(daemon):
     one = daemon()
     with one.connected(client_id="press") as press:
         press.publish("hall/state", "on", qos=1, retain=True)
-        with (Stream(one, "topics", "values", "hall/") as values,
-              Stream(one, "topics", "watch") as rates,
-              Stream(one, "topics", "follow", "hall/count") as followed):
+        with (Stream(one, "topics values", start=["hall/"]) as values,
+              Stream(one, "topics watch") as rates,
+              Stream(one, "topics follow", topic="hall/count") as followed):
             values.await_row(topic="hall/state", payload="on", retained=True)
             rates.await_row(topic="hall", retained_below=1)
             followed.await_row(retained=False)
@@ -50,6 +63,6 @@ def test_an_open_branch_shows_last_values_and_its_observer_is_no_client(daemon):
             assert [row["client"] for row in one.ask_rows("clients list")] == ["press"]
             assert one.ask("status")["subscriptions"] == 0
             assert dropped(one) == {}
-    assert ctl_of(one).rows("find", "--topics", "COUNT") == [{"topic": "hall/count"}]
+    assert one.ask_rows("find", topics=True, text="COUNT") == [{"topic": "hall/count"}]
     # $SYS sorts first, and must not take the only row.
     assert [row["topic"] for row in ctl_of(one).rows("topics", "list", "--limit=1")] == ["hall"]

@@ -80,7 +80,7 @@ def test_a_will_moves_with_the_time_at_which_it_is_due(pair, tmp_path):
     client.connect("mortal", will=will, **keep(wire.V5, 7200))
     began_ms = int(time.time() * 1000)
     client.drop()
-    wait_until(lambda: not one.ask("sessions show", client="mortal")["connected"], "it to leave")
+    wait_until(lambda: not one.ask("clients show", client="mortal")["connected"], "it to leave")
     lines = [json.loads(line) for line in source.text("export").splitlines()]
     (exported,) = [line for line in lines if line["type"] == "will"]
     assert began_ms - 1000 < exported["at"] - 3_600_000 < time.time() * 1000 + 1000
@@ -104,7 +104,7 @@ def test_messages_on_disk_only_are_exported_and_shown(pair, tmp_path):
     wait_until(lambda: one.ask("store info")["tables_at"] >= written, "the tables to be written")
     rows = source.rows("queue", "peek", "away", "--limit=500")
     assert [row["payload"].split()[0] for row in rows] == [str(n) for n in range(500)]
-    assert "oldest_at" in source.record("queue", "show", "away")
+    assert "oldest_at" in source.record("clients", "show", "away")
     assert move(source, target, tmp_path)["imported"]["queued"] == 500
     with resume(other, wire.V311, "away") as away:
         for n in range(500):
@@ -129,7 +129,7 @@ def test_what_cannot_be_taken_is_refused_line_by_line(pair, tmp_path):
     reasons = done.stderr.decode()
     assert "line 2 refused: The client 'taken' has a session here." in reasons
     assert "line 6 refused: The line 'no JSON' cannot be imported" in reasons
-    assert target.record("sessions", "show", "free")["subscriptions"] == 1
+    assert target.record("clients", "show", "free")["subscriptions"] == 1
     assert filters_of(target, "taken") == ["own"]
     with resume(other, wire.V5, "free"):
         done = target.run("import", "--replace", str(path))
@@ -171,7 +171,7 @@ def test_an_export_goes_to_the_standard_output_and_can_be_narrowed(pair, tmp_pat
     alone = source.text("export", "--client=b")
     assert '"client":"a"' not in alone and '"client":"b"' in alone
     assert target.run("import", "-", input=alone.encode()).returncode == 0
-    assert target.record("sessions", "show", "b")["queued"] == 1
+    assert target.record("clients", "show", "b")["queued"] == 1
     source.refused("export", "--retained-only", "--sessions-only")
 
 

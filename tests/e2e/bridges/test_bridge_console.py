@@ -79,10 +79,10 @@ def test_no_secret_comes_back_or_goes_elsewhere_and_a_change_can_be_rolled_back(
     shown += ctl.rows("config", "rollback", "1")
     wait_until(lambda: not listed(one), "the bridge to stop", one.text)
     assert [row["state"] for row in admin.rows("bridge list", all=True)] == ["stopped"]
-    admin.rows("bridge remove", name="west")
+    admin.rows("bridge delete", name="west")
     assert not any("name" in row for row in admin.rows("bridge list", all=True))
 
     history = ctl.rows("config", "history")
     assert history[1]["change"] == "bridges: added west" and "console" in history[1]["author"]
-    wait_until(lambda: "bridge remove" in (tmp_path / "audit").read_text(), "the audit trail")
+    wait_until(lambda: "bridge delete" in (tmp_path / "audit").read_text(), "the audit trail")
     assert SECRET not in f"{shown}{settings}{history}{one.text()}{(tmp_path / 'audit').read_text()}"

@@ -35,7 +35,7 @@ def test_a_cut_while_retained_messages_are_fetched_loses_nothing(daemon, edge, t
         here.subscribe(("state/news", 1), ("orders", 1))
         file = write_bridge(tmp_path / "b.conf", gateway.port, "state/# both 1", "orders in 1",
                             more=[setting])
-        ctl_of(one).text("bridge", "apply", file)
+        ctl_of(one).text("config", "apply", "--bridges", file)
         wait_until(lambda: was_cut.is_set() and bridge_of(one).get("reason"), "the cut", one.text)
         for n in range(10):
             there.publish("orders" if n % 2 else "state/news", str(n), 1)

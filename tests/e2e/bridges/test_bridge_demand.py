@@ -42,7 +42,7 @@ def test_two_sites_do_not_repeat_each_others_demand(daemon, tmp_path):
         first.subscribe(("a/1", 1), ("a/2", 1))  # Before there is a bridge.
         for one, other in ((east, west), (west, east)):
             file = write_bridge(tmp_path / "b.conf", other.port, "# in 1 demand")
-            ctl_of(one).text("bridge", "apply", str(file))
+            ctl_of(one).text("config", "apply", "--bridges", str(file))
         await_subscriptions(east, 2)
         first.subscribe(("a/#", 1))
         await_subscriptions(east, 1)

@@ -65,8 +65,8 @@ def test_a_removed_bridge_leaves_nothing_behind(daemon, edge, tmp_path):
     pause(one)
     with one.connected(V5) as client:
         client.publish("a", "1", 1)
-    assert "1 messages wait for 'west'" in ctl.refused("bridge", "remove", "west")
-    done = act(one, "remove", "--force")
+    assert "1 messages wait for 'west'" in ctl.refused("bridge", "delete", "west")
+    done = act(one, "delete", "--force")
     assert done["deleted"] == 1 and "is deleted" in done["remote"]
     wait_until(lambda: not listed(one), "its end")
     with Client(edge.port, V5) as there:
@@ -76,7 +76,7 @@ def test_a_removed_bridge_leaves_nothing_behind(daemon, edge, tmp_path):
         client.publish("a", "nor for this", 1)
     one.restart()  # With the same file.
     assert not listed(one)
-    assert ctl.run("sessions", "show", WEST).returncode == 1
+    assert ctl.run("clients", "show", WEST).returncode == 1
 
 
 def test_what_a_site_refuses_is_kept_and_sent_again(daemon, tmp_path):

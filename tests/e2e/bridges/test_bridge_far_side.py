@@ -155,7 +155,7 @@ def test_a_new_line_carries_all_retained_messages_across_a_switchover(pair, daem
         for direction in proxy.to.values():
             direction.stall(after_bytes=20_000)
         file = write_bridge(tmp_path / "b.conf", port, "state/# out 1")
-        ctl_of(nodes.primary).text("bridge", "apply", file)
+        ctl_of(nodes.primary).text("config", "apply", "--bridges", file)
         wait_until(arrived, "the first retained messages", nodes.text)
         nodes.await_sync()
         nodes.switch_over(nodes.primary)

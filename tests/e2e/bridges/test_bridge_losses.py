@@ -13,7 +13,7 @@ from support.wire import V5
 
 def apply(one, directory, port, *rows, words=(), **more):
     file = write_bridge(directory / "b.conf", port, *rows, **more)
-    return ctl_of(one).text("bridge", "apply", str(file), *words)
+    return ctl_of(one).text("config", "apply", "--bridges", str(file), *words)
 
 
 def test_access_rules_do_not_apply_to_a_bridge_whose_link_is_down(daemon, tmp_path):
@@ -41,7 +41,7 @@ def test_a_restored_copy_exchanges_messages_with_the_original(daemon, tmp_path):
     one, copy, backup = daemon(), daemon(), str(tmp_path / "backup")
     apply(one, tmp_path, copy.port, "t both 1")
     await_connected(one)
-    act(one, "remove")
+    act(one, "delete")
     ctl_of(one).text("backup", "create", backup)
     copy.stop()
     ctl_of(copy).text("backup", "restore", backup, f"--data-dir={copy.directory / 'data'}", "--replace")

@@ -85,7 +85,7 @@ def test_bridge_down_ends_with_its_fault(daemon, edge, tmp_path, remedy):
         edge.start()
         await_connected(one)
     else:
-        act(one, "remove")
+        act(one, "delete")
     wait_until(lambda: not is_down(one), "the end of the problem", one.text, 30)
 
 
@@ -94,7 +94,7 @@ def test_a_bridge_to_this_broker_fails_its_test(daemon, tmp_path):
     with contextlib.closing(Address(one)) as proxy:
         for port, more in ((one.port, []), (proxy.port, ["protocol = 3.1.1", "try_private = false"])):
             file = write_bridge(tmp_path / "b.conf", port, "t out 1", more=more)
-            ctl_of(one).text("bridge", "apply", file)
+            ctl_of(one).text("config", "apply", "--bridges", file)
             done = ctl_of(one).run("bridge", "test", "west")
             assert done.returncode == 1 and b"this broker itself" in done.stderr, done
 
@@ -103,7 +103,7 @@ def test_a_repeated_key_and_a_password_without_a_user_are_named(daemon, tmp_path
     ctl, file = ctl_of(daemon()), tmp_path / "b.conf"
     for lines, error in (("user = a\nuser = b", "'user' twice"), ("password_file = /p", "no user")):
         file.write_text(f"[west]\naddress = mqtt://127.0.0.1:1\ntopic = t out 1\n{lines}\n")
-        assert error in ctl.refused("bridge", "apply", file)
+        assert error in ctl.refused("config", "apply", "--bridges", file)
 
 
 @pytest.mark.parametrize("name", ["hub.example", "192.0.2.7"])
@@ -117,7 +117,7 @@ def test_server_name_accepts_one_name_from_one_authority(daemon, mosquitto, tmp_
                          (f"?ca={authority.pem}&server_name={name}1", "does not match"),
                          (f"?ca={other.pem}&server_name={name}", "certificate is refused"),
                          (f"?ca={authority.pem}&server_name={name}", "")):
-        ctl.text("bridge", "apply",
+        ctl.text("config", "apply", "--bridges",
                  write_bridge(tmp_path / "b.conf", port, "t out 1", scheme="mqtts", query=query))
         done = ctl.run("bridge", "test", "west")
         assert done.returncode == bool(error) and error in done.stderr.decode(), done

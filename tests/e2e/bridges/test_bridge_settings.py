@@ -1,4 +1,4 @@
-"""The settings of bridges are in the log: `bridge apply`, bridge.file, and the queue of each bridge."""
+"""The settings of bridges are in the log: applying them, bridge.file, and the queue of each bridge."""
 
 from support.bridges import READER, act, await_connected, bridge_of, pause, write_bridge
 from support.ctl import ctl_of
@@ -8,21 +8,21 @@ from support.wire import V5
 
 
 def topics_of(one):
-    lines = ctl_of(one).text("bridge", "settings").splitlines()
+    lines = ctl_of(one).text("bridge", "show", "--settings").splitlines()
     return [line.removeprefix("topic = ") for line in lines if line.startswith("topic = ")]
 
 
 def test_apply_shows_what_changes_and_survives_a_crash(daemon, tmp_path):
     one, there = daemon(), daemon()
     ctl, file = ctl_of(one), write_bridge(tmp_path / "b.conf", there.port, "a out 1")
-    assert "bridges: added west" in ctl.text("bridge", "apply", str(file), "--dry-run")
+    assert "bridges: added west" in ctl.text("config", "apply", "--bridges", str(file), "--dry-run")
     assert not topics_of(one)
-    ctl.text("bridge", "apply", str(file))
+    ctl.text("config", "apply", "--bridges", str(file))
     await_connected(one)
     write_bridge(file, there.port, "b out 7")
-    assert f"{file}:3: topic: '7'" in ctl.refused("bridge", "apply", str(file))
+    assert f"{file}:3: topic: '7'" in ctl.refused("config", "apply", "--bridges", str(file))
     write_bridge(file, there.port, "b out 1")
-    assert ctl.text("bridge", "apply", str(file)).splitlines()[-5:] == [
+    assert ctl.text("config", "apply", "--bridges", str(file)).splitlines()[-5:] == [
         "bridges: changed west", "  [west]", "  - topic = a out 1", "  + topic = b out 1",
         "version 3 is in effect"]
     one.kill()
@@ -33,15 +33,16 @@ def test_apply_shows_what_changes_and_survives_a_crash(daemon, tmp_path):
         device.publish("a", "stays", 1)
         device.publish("b", "goes", 1)
         reader.take("goes")
-    file.write_text(ctl.text("bridge", "settings"))
-    assert "unchanged" in ctl.text("bridge", "apply", str(file))
+    file.write_text(ctl.text("bridge", "show", "--settings"))
+    assert "unchanged" in ctl.text("config", "apply", "--bridges", str(file))
 
 
 def test_an_outdated_file_undoes_nothing_and_its_edit_is_refused(daemon, tmp_path):
     port = free_port()
     file = write_bridge(tmp_path / "b.conf", port, "first out 1")
     one = daemon(f"--bridge.file={file}")
-    ctl_of(one).text("bridge", "apply", str(write_bridge(tmp_path / "other.conf", port, "second out 1")))
+    ctl_of(one).text("config", "apply", "--bridges",
+                     str(write_bridge(tmp_path / "other.conf", port, "second out 1")))
     one.restart()
     assert topics_of(one) == ["second out 1"]
     write_bridge(file, port, "third out 1")
@@ -61,7 +62,8 @@ def test_an_outdated_file_undoes_nothing_and_its_edit_is_refused(daemon, tmp_pat
 def test_a_restored_backup_keeps_its_settings(daemon, tmp_path):
     port, backup = free_port(), str(tmp_path / "backup")
     one, copy = daemon(f"--bridge.file={write_bridge(tmp_path / 'old', port, 'old out 1')}"), daemon()
-    ctl_of(one).text("bridge", "apply", str(write_bridge(tmp_path / "new", port, "new out 1")))
+    ctl_of(one).text("config", "apply", "--bridges",
+                     str(write_bridge(tmp_path / "new", port, "new out 1")))
     ctl_of(one).text("backup", "create", backup)
     copy.stop()
     ctl_of(copy).text("backup", "restore", backup, f"--data-dir={copy.directory / 'data'}", "--replace")
@@ -73,7 +75,8 @@ def test_a_restored_backup_keeps_its_settings(daemon, tmp_path):
 def test_a_higher_qos_holds_at_once_while_the_other_site_is_away(daemon, tmp_path):
     one, port = daemon(), free_port()
     for row in ("a out 0", "a out 1"):
-        ctl_of(one).text("bridge", "apply", str(write_bridge(tmp_path / "b.conf", port, row)))
+        ctl_of(one).text("config", "apply", "--bridges",
+                     str(write_bridge(tmp_path / "b.conf", port, row)))
     with one.connected(V5) as device:
         device.publish("a", "waits", 1)
     assert bridge_of(one)["queued"] == 1

@@ -146,7 +146,8 @@ def test_the_proxy_password_is_read_for_each_connection_and_never_shown(daemon, 
     shown = str(steps_of(one, 1))
     file.write_text(f"{PROXY_PASSWORD}\n")
     await_connected(one)
-    shown += ctl_of(one).text("bridge", "settings") + ctl_of(one).text("bridge", "show", "west")
+    shown += ctl_of(one).text("bridge", "show", "--settings")
+    shown += ctl_of(one).text("bridge", "show", "west")
     shown += one.text()
     assert PROXY_PASSWORD not in shown
     for password in (wrong, PROXY_PASSWORD):

@@ -159,7 +159,7 @@ def test_records_wait_for_room_in_a_full_queue_and_keep_their_order(kafka, kafka
         site.await_problem("sink_not_reading", f"offset 20 of {orders}", "full")
     else:
         site.until(lambda: site.broker.ask("status")["publishers_blocked"], "a blocked publisher")
-    assert site.broker.ask("sessions show", client="slow")["queued"] == 20
+    assert site.broker.ask("clients show", client="slow")["queued"] == 20
     with site.broker.connected(**session) as reader:
         site.expect(reader, *numbered(50))
         site.await_position(orders)

@@ -70,7 +70,7 @@ def problem(broker, kind):
 
 def await_empty_queues(broker):
     def is_empty():
-        session = broker.ask("sessions show", client="$sink/postgresql")
+        session = broker.ask("clients show", client="$sink/postgresql")
         return session and session["inflight"] + session["queued"] == 0
 
     wait_until(is_empty, "the sink to acknowledge everything", broker.text)

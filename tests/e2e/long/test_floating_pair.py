@@ -67,7 +67,7 @@ def test_a_floating_address_follows_the_primary(machines):
         await_address(a)
         [new] = machines("b")
         install(new, cloud)
-        with creating(a, "replace") as (create, join):
+        with creating(a, "add", "node") as (create, join):
             new.run("tandemqctl", *join)
             assert create.wait(TIMEOUT_S) == 0
         await_good(a, new)

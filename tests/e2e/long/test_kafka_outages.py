@@ -100,7 +100,7 @@ def test_qos_0_waits_in_memory_up_to_a_limit(kafka, kafka_site):
             device.publish(f"hall/{number}", bytes(MEGABYTE // 2))
             device.publish("hall/pace", b"", 1)
             # The broker would drop messages of QoS 0 for a client that lags.
-            site.until(lambda n=number: site.broker.ask("sessions show", client=CLIENT_ID)[
+            site.until(lambda n=number: site.broker.ask("clients show", client=CLIENT_ID)[
                 "inflight"] == n + 1, "the message to leave the broker")
     site.await_problem("sink_skipped", "QoS 0", "64 MB")
     kafka.start()

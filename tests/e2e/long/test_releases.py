@@ -44,7 +44,7 @@ def test_the_machines_of_a_pair_are_upgraded_one_after_the_other(machines):
     gone.power_off()
     [new] = machines("b", suite="trixie")
     new.install()
-    with creating(old, "replace") as (create, join):
+    with creating(old, "add", "node") as (create, join):
         new.run("tandemqctl", *join)
         assert create.wait(TIMEOUT_S) == 0
     old.run("tandemqctl", "wait", "--in-sync", "--timeout=50s")

@@ -160,7 +160,7 @@ def test_a_trace_shows_the_messages_of_a_busy_publisher(start):
     one = start()
     publisher = one.connected(client_id="plc")
     warm_up(one, publisher, "t")
-    stream = ctl_of(one).stream("trace", "start", "client", "plc")
+    stream = ctl_of(one).stream("trace", "client", "plc")
     try:
         def is_traced():
             publisher.publish("t", "x")

@@ -81,7 +81,7 @@ def test_large_backlog_on_a_slow_link(daemon, version, window):
         sender.publish("t", bytes(size), 1, 1 + n)
 
     def count(*keys):
-        return sum(map(one.ask("sessions show", client="slow").get, keys))
+        return sum(map(one.ask("clients show", client="slow").get, keys))
 
     with back() as slow:
         wait_until(lambda: count("inflight") == min(window, len(sizes)), "a full window")

@@ -44,7 +44,7 @@ def test_a_new_answer_is_read_again(daemon, door):
                    for said in (before, after)]
     assert next_update[0] and next_update[1] and next_update[0] != next_update[1]
     door.parameters["ocsp"].write_text("no answer")
-    assert "holds no OCSP response in DER" in ctl_of(one).refused("tls", "reload")
+    assert "holds no OCSP response in DER" in ctl_of(one).refused("config", "reload")
     assert "Cert Status: good" in s_client(door.port, "-status")
 
 

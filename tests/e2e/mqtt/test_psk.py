@@ -124,7 +124,7 @@ def test_keys_are_read_again(door):
     door.write("new:zz")
     ctl = ctl_of(door.one)
     assert "line 1: the key of 'new': expected 2 to 128 hexadecimal digits" in \
-        ctl.refused("tls", "reload")
+        ctl.refused("config", "reload")
     assert door.pub(OTHER, "new").returncode == 0
 
 

@@ -84,5 +84,5 @@ def test_only_the_command_discards_the_messages_of_a_removed_user(daemon, tmp_pa
     else:
         users.write_text("")
         assert "removed users kept" in ctl_of(broker).text("config", "reload")
-    assert bool(broker.ask("sessions show", client="empty")) != by_command
-    assert bool(broker.ask("sessions show", client="waiting")) != by_command
+    assert bool(broker.ask("clients show", client="empty")) != by_command
+    assert bool(broker.ask("clients show", client="waiting")) != by_command

@@ -209,7 +209,7 @@ def test_a_listener_has_users_and_rules_of_its_own(daemon, tmp_path):
         ann.subscribe("secret/#")
         assert ctl.record("acl", "test", "publish", "secret/x", "--client=both")["allowed"] is False
         eve.drop()
-        wait_until(lambda: not one.ask("sessions show", client="both")["connected"], "eve to leave")
+        wait_until(lambda: not one.ask("clients show", client="both")["connected"], "eve to leave")
         ann.expect_silence()  # Its listener would not have let it publish the will.
         ann.unsubscribe("secret/#")
         ann.publish("secret/x", b"kept", 1)

@@ -312,7 +312,7 @@ def test_a_revoked_certificate(daemon, door, tls):
         session = client.session()
     door.authority.revoke(bob)
     door.authority.crl()
-    ctl_of(one).text("tls", "reload")
+    ctl_of(one).text("config", "reload")
     with pytest.raises((ssl.SSLError, ConnectionError, AssertionError)):
         TlsClient(door.port, of_bob, session=session).connect()
     one.await_text("certificate revoked")
@@ -339,7 +339,7 @@ def test_a_new_certificate_drops_nobody(daemon, door, how):
     old = door.server.cert.read_bytes(), door.server.key.read_bytes()
     put(fresh.cert.read_bytes(), old[1])  # Half of it is old: it does not fit.
     if how == "command":
-        assert "does not match the certificate" in ctl_of(one).refused("tls", "reload")
+        assert "does not match the certificate" in ctl_of(one).refused("config", "reload")
     else:
         one.process.send_signal(signal.SIGHUP)
     one.await_text("does not match the certificate")
@@ -347,7 +347,7 @@ def test_a_new_certificate_drops_nobody(daemon, door, how):
 
     put(fresh.cert.read_bytes(), fresh.key.read_bytes())
     if how == "command":
-        assert "read again" in ctl_of(one).text("tls", "reload")
+        assert "read again" in ctl_of(one).text("config", "reload")
     else:
         one.process.send_signal(signal.SIGHUP)
         one.await_text("certificates were read again")

@@ -47,7 +47,7 @@ def test_an_edit_ends_exactly_the_logins_that_it_revokes(ctl, tls, tmp_path):
             for login in logins.keys() - clients.keys():
                 clients[login] = stack.enter_context(logins[login]())
             (tmp_path / name).write_text(text)
-            output = ctl.text("tls", "reload")
+            output = ctl.text("config", "reload")
             assert (f"disconnected: {len(revoked)}" in output) == bool(revoked), (change, output)
             for login in revoked:
                 clients.pop(login).expect(wire.DISCONNECT, reason=REVOKED)
@@ -55,7 +55,7 @@ def test_an_edit_ends_exactly_the_logins_that_it_revokes(ctl, tls, tmp_path):
                 client.ping()
             assert not accepted_logins({login: logins[login] for login in revoked}), change
             (tmp_path / name).write_text(tls.files[name])
-            assert "disconnected" not in ctl.text("tls", "reload")
+            assert "disconnected" not in ctl.text("config", "reload")
 
 
 def leave_delayed_wills(node, logins, topic):
@@ -83,13 +83,13 @@ def test_an_edit_discards_exactly_the_delayed_wills_that_it_revokes(node, tls, t
         leave_delayed_wills(node, logins, change)
         (tmp_path / name).write_text(text)
         if way == "reload":
-            ctl.text("tls", "reload")
+            ctl.text("config", "reload")
         else:
             node.stop()
             node.start()
         assert published_wills(node, logins, change) == logins.keys() - revoked, change
         (tmp_path / name).write_text(tls.files[name])
-        ctl.text("tls", "reload")
+        ctl.text("config", "reload")
 
 
 @pytest.mark.once
@@ -112,7 +112,7 @@ def test_a_rotation_keeps_connections_but_no_login_in_progress(ctl, tls, tmp_pat
     innocent = tls.handshake("other cert")
     with logged_in(tls.handshake("cert")) as connected:
         (tmp_path / "crl").write_text(tls.edits["CRL: the device"][1])
-        assert "kept by auth.keep_connections: 1" in ctl.text("tls", "reload")
+        assert "kept by auth.keep_connections: 1" in ctl.text("config", "reload")
         before_handshake.socket = tls.contexts["cert"].wrap_socket(before_handshake.socket,
                                                                    server_hostname="localhost")
         assert not logged_in(before_handshake) and not logged_in(before_connect)
@@ -146,9 +146,9 @@ def test_an_unrelated_root_changes_the_trust_in_a_ca_only_with_force(ctl, tls, t
         (tmp_path / "ca").write_text(after)
         is_harmful = {before, after} == {issuing, issuing + other}
         if is_harmful:
-            assert "CN=stored" in ctl.refused("tls", "reload")
+            assert "CN=stored" in ctl.refused("config", "reload")
         else:
-            ctl.text("tls", "reload")
+            ctl.text("config", "reload")
         is_trusted = (before if is_harmful else after) != issuing + other
         assert bool(accepted_logins({"mill": tls.logins()["stored CA"]})) == is_trusted
 

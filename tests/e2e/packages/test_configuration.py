@@ -45,7 +45,7 @@ def remove_a_user_while_stopped(a, b):
     await_in_sync(a, b)
     wait_until(lambda: "orphaned_session" in a.run("tandemqctl", "--json", "problems"),
                "the problem", a.text)
-    assert "empty" not in a.run("tandemqctl", "sessions", "list")
+    assert "empty" not in a.run("tandemqctl", "clients", "list", "--sessions")
     assert "gone/dora" in a.run("tandemqctl", "drops")
 
 

@@ -138,7 +138,7 @@ def test_the_pair_goes_home_twice_without_losing_a_message(machines):
     far.run("systemctl", "start", "tandemq")
     pair_up(a, b)
     a.run("tandemqctl", "passwd", "set", wire.LOGIN[0], "--kind=scram", input=wire.LOGIN[1])
-    with creating(a, "add-follower") as (create, join):
+    with creating(a, "add", "follower") as (create, join):
         far.run("tandemqctl", *join)
         assert create.wait(TIMEOUT_S) == 0
     etcd = Etcd(a.network)

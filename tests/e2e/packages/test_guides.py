@@ -56,7 +56,7 @@ async def follow_guides(pair, company):
     for name, command in commands_of("virtual-ip") + commands_of("certificate"):
         await load.serving()
         one = pair.nodes[name]
-        if "vip remove" in command and pair.host == VIP:
+        if "vip delete" in command and pair.host == VIP:
             refused = await asyncio.to_thread(one.call, "sh", "-c", command)
             assert refused.returncode == 1 and "still use" in refused.stderr, refused.stderr
             assert await asyncio.to_thread(accepts, own_ca, NEW_VIP, NEW_VIP)
@@ -85,7 +85,7 @@ def test_the_virtual_ip_and_the_certificate_change_under_load(machines, tmp_path
     await_in_sync(a, b)
     for one in (a, b):
         assert VIP not in one.run("sh", "-c", f"ip address; cat {SETTINGS}/keepalived.conf")
-        assert "Unchanged" in one.run("tandemqctl", "vip", "remove", VIP)
+        assert "Unchanged" in one.run("tandemqctl", "vip", "delete", VIP)
 
 
 async def begin_with_a(load, a, b):
@@ -109,12 +109,12 @@ async def change_the_pair(pair, etcd):
                 a.network.run(name, command.split())
                 continue
             await type_command(load, pair.nodes[name], command)
-            if "witness show" in command:
+            if "status --all" in command:
                 await asyncio.to_thread(await_good, a, b)
                 assert len(etcd.records()[0]["insync"]) == 2
                 await asyncio.to_thread(etcd.kill)  # The removal must work without it.
                 await asyncio.to_thread(wait_until, lambda: "standby first" in b.call(
-                    "tandemqctl", "witness", "remove", "--dry-run").stderr, "the refusal", b.text)
+                    "tandemqctl", "witness", "delete", "--dry-run").stderr, "the refusal", b.text)
 
     await begin_with_a(load, a, b)
     await type_command(load, b, "ip address add 192.0.2.8/24 dev clients")
@@ -140,7 +140,7 @@ def test_gateway_addresses_and_witness_change_under_load(machines):
     await_good(a, b)
     assert re.search(r"198\.51\.100\.[12]:7400", a.run("ss", "-tnH", "state", "established"))
     for one in (a, b):
-        assert "Unchanged" in one.run("tandemqctl", "witness", "remove")
+        assert "Unchanged" in one.run("tandemqctl", "witness", "delete")
         assert "192.0.2.7" not in one.run("cat", f"{SETTINGS}/keepalived.conf")
         assert one.call("tandemqctl", "doctor").returncode == 0
 
@@ -161,7 +161,7 @@ def test_a_new_machine_gets_all_virtual_addresses(machines):
     b.power_off()
     [new] = machines("b")
     new.install()
-    with creating(a, "replace") as (create, join):
+    with creating(a, "add", "node") as (create, join):
         new.run("tandemqctl", *join)
         assert create.wait(TIMEOUT_S) == 0
     wait_until(lambda: a.call("tandemqctl", "switchover").returncode == 0, "a switchover", a.text)

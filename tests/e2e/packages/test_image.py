@@ -109,7 +109,7 @@ def test_a_broker_serves_as_any_user_on_a_read_only_root(images, network, tmp_pa
         probe.sendall(b"GET /health/ready HTTP/1.1\r\nHost: mq\r\n\r\n")
         assert probe.makefile().readline().startswith("HTTP/1.1 200")
     broker.ctl("passwd", "set", "line5", text="another-password\n")
-    broker.ctl("alert", "set", "--heartbeat-url=http://127.0.0.1:9883/health/live")
+    broker.ctl("config", "set", "--alerts", "--heartbeat-url=http://127.0.0.1:9883/health/live")
     broker.ctl("alert", "test")  # It needs libcurl, with all libraries that this loads.
     assert not re.search("systemctl|chmod|AmbientCapabilities", broker.ctl("doctor"))
     assert broker.stop() == 0
@@ -195,7 +195,7 @@ def test_a_pair_starts_by_itself_from_one_configuration(images, network, resolv_
     witness = Container(images["tandemq"], network, "far", tmp_path / "witness",
                         {"TANDEMQ_WITNESS_LISTEN": "0.0.0.0:7404"},
                         mounts={"/secret": secret, "/etc/tandemq/witness": keys})
-    (keys / "trial.key").write_text(witness.ctl("pair", "witness-key", "/secret"))
+    (keys / "trial.key").write_text(witness.ctl("pair", "key", "witness", "/secret"))
     os.chown(keys / "trial.key", 4242, 0)
     variables = {**USERS, "TANDEMQ_REPLICATION_NODES": " ".join(f"{name}:7400" for name in NAMES),
                  "TANDEMQ_REPLICATION_SECRET_FILE": "/secret",

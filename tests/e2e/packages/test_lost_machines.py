@@ -33,7 +33,7 @@ def test_six_commands_make_a_pair_again_after_both_machines_are_lost(machines, t
     guide = (ROOT / "docs/guides/backup.md").read_text()
     assert re.findall(r"^([ab])# (\w+ [a-z -]+[a-z])", guide, re.MULTILINE) == [
         ("a", "apt install"), ("a", "tandemqctl backup restore"),
-        ("a", "tandemqctl promote --force"), ("a", "tandemqctl pair replace"),
+        ("a", "tandemqctl promote --force"), ("a", "tandemqctl pair add node"),
         ("b", "apt install"), ("b", "tandemqctl pair join")]
     a, b = machines("a", "b")
     for one in (a, b):
@@ -73,7 +73,7 @@ def test_six_commands_make_a_pair_again_after_both_machines_are_lost(machines, t
     a.run("tandemqctl", "backup", "restore", "/root/backup.tar")
     assert settings_of(a) == settings
     a.run("tandemqctl", "promote", "--force")
-    with creating(a, "replace") as (replace, join):
+    with creating(a, "add", "node") as (replace, join):
         b.install()
         b.copy(tmp_path / "backup.tar", "/root/backup.tar")  # A mistake, which changes nothing.
         assert "this machine lacks" in b.call("tandemqctl", "backup", "restore",

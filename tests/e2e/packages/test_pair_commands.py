@@ -40,7 +40,7 @@ def test_port_probes_that_fail_from_the_start_are_turned_off(machines, bare):
     a.power_off()  # Only this node has the setting.
     [new] = machines("a")
     new.install()
-    assert "The port probes are turned off" in pair_up(b, new, invitation=("replace",))[0]
+    assert "The port probes are turned off" in pair_up(b, new, invitation=("add", "node"))[0]
 
 
 def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare, tmp_path):
@@ -64,7 +64,7 @@ def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare, tmp_
         devices.expect_trust(VIP, 8883, ca, USER, "mqtt.example.com")
     a.write("/root/thief.conf", "[thief]\naddress = mqtt://127.0.0.1:9\ntopic = x out 1\n"
                                 "user = u\npassword_file = /etc/tandemq/pair/secret\n")
-    a.run("tandemqctl", "bridge", "apply", "/root/thief.conf")
+    a.run("tandemqctl", "config", "apply", "--bridges", "/root/thief.conf")
     wait_until(lambda: "a secret of the pair" in a.run("tandemqctl", "--json", "bridge", "list"),
                "the bridge to be refused", a.text)
     with a.network.inside("client"):
@@ -95,7 +95,7 @@ def test_a_lost_machine_is_replaced_and_a_node_leaves(machines, bare):
     new.install()
     new.run("systemctl", "start", "tandemq")
     before = a.unit("MainPID")
-    with creating(a, "replace") as (create, join):
+    with creating(a, "add", "node") as (create, join):
         new.run("tandemqctl", *join)
         assert create.wait(TIMEOUT_S) == 0
     assert a.unit("MainPID") == before  # It has the address of the old one: nobody is disconnected.
@@ -147,7 +147,7 @@ def test_a_third_machine_follows_the_pair_and_leads_when_the_site_is_lost(bare, 
     before = [one.unit("MainPID") for one in bare]
     with a.network.inside("client"):
         publish("before")
-    with creating(a, "add-follower") as (create, join):
+    with creating(a, "add", "follower") as (create, join):
         joined = far.run("tandemqctl", *join)
         created = create.communicate(timeout=TIMEOUT_S)[0]
         assert create.returncode == 0, created
@@ -184,7 +184,7 @@ def test_a_follower_that_gives_up_changes_nothing(bare, far):
     far.write("/etc/systemd/system/tandemq.service.d/hold.conf", HOLD)
     far.run("systemctl", "daemon-reload")
     before = files_of(a, far)
-    with creating(a, "add-follower") as (create, join):
+    with creating(a, "add", "follower") as (create, join):
         same = far.call("tandemqctl", *join, "--node=b")
         assert same.returncode == 1 and "The other node of the pair is called b" in same.stderr
         expect_files(before, a, far)

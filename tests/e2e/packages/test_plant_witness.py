@@ -10,7 +10,7 @@ OUTAGE_MAX_S = 1.0  # Allows for a busy host. With --outcomes, the actual gap is
 
 
 def add_witness(node, far):
-    added, joined = pair_up(node, far, invitation=("add-witness",))
+    added, joined = pair_up(node, far, invitation=("add", "witness"))
     assert "Both nodes use the witness" in added and "is now a witness" in joined
 
 
@@ -23,7 +23,7 @@ def test_a_primary_that_cannot_remove_its_dead_witness_leaves_the_new_machine_al
         far.install()
         far.run("systemctl", "start", "tandemq")
         process = far.unit("MainPID")
-        with creating(primary, "add-witness") as (_, join):
+        with creating(primary, "add", "witness") as (_, join):
             assert "on the standby first" in far.call("tandemqctl", *join).stderr
         assert far.unit("MainPID") == process
         add_witness(standby, far)
@@ -35,7 +35,7 @@ def test_two_commands_add_a_witness_and_one_removes_it(plant):
     with contextlib.closing(Machine(pair.network, "far")) as far:
         far.install()
         far.run("systemctl", "start", "tandemq")
-        with creating(pair.roles()[0], "add-witness") as (add, join):
+        with creating(pair.roles()[0], "add", "witness") as (add, join):
             assert "The code is wrong" in far.call("tandemqctl", *join[:-1], "A" * 15).stderr
             pair.sensor.forget_outages()
             far.run("tandemqctl", *join)
@@ -65,6 +65,6 @@ def test_two_commands_add_a_witness_and_one_removes_it(plant):
         primary, standby = pair.roles()
         assert all(":7405/" in node.status()["witness"]["address"] for node in pair.nodes)
 
-    standby.run("tandemqctl", "pair", "remove-witness")
+    standby.run("tandemqctl", "witness", "delete", "--both")
     pair.expect_recovery()
     assert not any("witness" in node.status() for node in pair.nodes)

@@ -52,7 +52,8 @@ def trio(tmp_path):
         for node in pair.nodes:
             await_problem(pair, node, "does not accept the key of this pair")
         assert not any(node.leads() for node in pair.nodes)
-        witness.key.write_bytes(subprocess.check_output([CTL, "pair", "witness-key", pair.secret]))
+        witness.key.write_bytes(
+            subprocess.check_output([CTL, "pair", "key", "witness", pair.secret]))
         await_whole(pair)
         yield pair, witness
     finally:

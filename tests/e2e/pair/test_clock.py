@@ -59,7 +59,7 @@ def test_a_clock_that_is_set_right_lets_nothing_expire(daemon, library, ahead_s)
     set_clock(0)
     node.await_text("the clock of this machine was set")
     ctl = ctl_of(node)
-    shown = ctl.record("sessions", "show", "pump")
+    shown = ctl.record("clients", "show", "pump")
     assert began - SLACK_S < shown["suspended_at"] / 1000 < time.time() + SLACK_S, shown
     file = str(node.directory / "export")
     ctl.text("export", f"--file={file}")

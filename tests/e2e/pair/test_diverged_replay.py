@@ -82,7 +82,7 @@ def test_a_replay_that_is_killed_halfway_gives_the_sink_each_row_once_and_no_wil
         publishing(*["late"] * MESSAGES, payload=PADDING)(node)
 
     def queued():
-        session = one.primary.ask("sessions show", client="$sink/postgresql")
+        session = one.primary.ask("clients show", client="$sink/postgresql")
         return session["inflight"] + session["queued"]
 
     one = pair(peer_ports=proxy.between)

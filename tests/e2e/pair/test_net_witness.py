@@ -144,11 +144,11 @@ def test_row_12_a_witness_that_has_lost_its_data_is_told_anew_by_command(witness
     pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     pair.etcd.lose_data()
-    pair.until(lambda: "witness repair" in a.status()["witness"].get("problem", ""),
+    pair.until(lambda: "witness init" in a.status()["witness"].get("problem", ""),
                "a to miss its record")
     pair.write()
-    assert b.ctl("witness", "repair").returncode != 0
-    done = a.ctl("witness", "repair")
+    assert b.ctl("witness", "init").returncode != 0
+    done = a.ctl("witness", "init")
     assert done.returncode == 0, done.stderr
     shown = json.loads(done.stdout)
     assert shown["primary"] == "a" and "no record" not in shown.get("problem", ""), shown

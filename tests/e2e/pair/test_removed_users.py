@@ -55,7 +55,7 @@ def published_wills(node):
 def expect_only_bob_removed(node, may_return=False):
     found = wait_until(lambda: node.problem(ORPHAN), "the problem", node.text)
     assert found.startswith("bob-waiting: Its user 'bob'") and "\n" not in found
-    wait_until(lambda: bool(node.ask("sessions show", client="bob-empty")) == may_return,
+    wait_until(lambda: bool(node.ask("clients show", client="bob-empty")) == may_return,
                "the fate of the empty session", node.text)
     assert not published_wills(node) & {"gone/bob", "gone/bob/late"}
 
@@ -84,7 +84,7 @@ def test_a_start_removes_only_the_user_that_has_left_the_file(daemon, tmp_path, 
         node.start()
     expect_only_bob_removed(node, may_return=other_login != "password")
     assert published_wills(node) == {"gone/anna"}
-    assert node.ask("sessions show", client="anna-empty")
+    assert node.ask("clients show", client="anna-empty")
 
 
 def test_a_rollback_of_a_stopped_node_removes_a_user(daemon, tmp_path):
@@ -120,7 +120,7 @@ def test_a_revoked_device_loses_its_will_and_its_session_is_reported(daemon, tmp
     with populate(node, "bob", lambda **options: listener.connected(device, **options)):
         authority.revoke(device)
         authority.crl()
-        ctl_of(node).text("tls", "reload")
+        ctl_of(node).text("config", "reload")
     expect_only_bob_removed(node, may_return=True)
 
 
@@ -138,7 +138,7 @@ def test_a_removed_pre_shared_key_reaches_an_offline_device(daemon, tmp_path, ad
         online.send(wire.disconnect())
         assert online.receive() is None
     keys.write_text(f"anna:{VALVE_KEY}\n")
-    ctl_of(node).text("tls", "reload")
+    ctl_of(node).text("config", "reload")
     expect_only_bob_removed(node, may_return=True)
     ctl_of(node).text("sessions", "delete", "bob-empty")  # A delayed will would be due now.
     assert not published_wills(node)

@@ -50,7 +50,7 @@ class Soak:
     def run(self, kinds, count, interval_s):
         first, third, last = schedule(kinds, count, self.dice)
         count = len(first) + len(third) + len(last)
-        self.plant.ctl(self.plant.primary(), "alert", "set", f"--webhook={self.hook.url}")
+        self.plant.ctl(self.plant.primary(), "config", "set", "alert.webhook", self.hook.url)
         self.load.start()
         loaded_at = time.time()
         for index, kind in enumerate(first + third + last):

@@ -146,7 +146,7 @@ class Plant:
         self.trust.load_verify_locations(cadata=a.run("cat", f"{SETTINGS}/pair/ca.crt"))
         self.passwords = self._generate(a, "sink", "auditor", *users)
         self.apply_rules(a, RULES)
-        pair_up(self.primary(), self.follower, invitation=("add-follower",))
+        pair_up(self.primary(), self.follower, invitation=("add", "follower"))
 
     def _generate(self, machine, *users):
         rows = self.ctl(machine, "--json", "passwd", "generate", "--replace", *users).splitlines()
@@ -164,7 +164,7 @@ class Plant:
             node.write(f"{SETTINGS}/office.password", self.remote_passwords["plant"], "-m600",
                        "-otandemq")
         self.nodes[0].write("/root/bridges.conf", BRIDGE)
-        self.ctl(self.nodes[0], "bridge", "apply", "/root/bridges.conf")
+        self.ctl(self.nodes[0], "config", "apply", "--bridges", "/root/bridges.conf")
 
     def _start_sinks(self):
         for node in self.nodes:

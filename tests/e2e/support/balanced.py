@@ -92,9 +92,13 @@ class Numbered:
 
     def check_addresses(self, pair):
         """Asserts that the primary sees each client's own address. Returns how many are relayed."""
+        def connection(name):
+            row = pair.primary.ask("clients show", client=name) or {}
+            return "address" in row and row
+
         relayed = 0
         for name, source in self.sources.items():
-            row = pair.until(lambda name=name: pair.primary.ask("clients show", client=name), name)
+            row = pair.until(lambda name=name: connection(name), name)
             assert row["address"].startswith(f"{source}:"), row
             relayed += row["relayed"]
         return relayed

@@ -153,7 +153,7 @@ class Contract:
             "client_id = plant7", f"user = {user}", f"password_file = {directory / 'far.password'}",
             *self.settings, *(f"topic = {line}" for line in LINES)]) + "\n")
         self.line.up()
-        ctl_of(self.pair.primary).text("bridge", "apply", file)
+        ctl_of(self.pair.primary).text("config", "apply", "--bridges", file)
         self.await_connected()
         self.protocol = show(self.pair.primary).get("protocol")
         self.caveats = caveats_of(self.pair.primary)

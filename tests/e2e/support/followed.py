@@ -80,7 +80,7 @@ class Sites:
         self.key = directory / "follower.key"
         self.key.touch(mode=0o600)
         self.key.write_bytes(
-            subprocess.check_output([CTL, "pair", "follower-key", self.pair.secret]))
+            subprocess.check_output([CTL, "pair", "key", "follower", self.pair.secret]))
         self.far = self.follower("far", "a", "b")
 
     def door(self, name):

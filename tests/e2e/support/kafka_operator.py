@@ -63,7 +63,7 @@ class Site:
                 assert client.publish(topic, payload, 1, **options).reason < 0x80
 
     def queued(self):
-        session = self.broker.ask("sessions show", client=CLIENT_ID)
+        session = self.broker.ask("clients show", client=CLIENT_ID)
         return session["inflight"] + session["queued"]
 
     def exported(self, topic, count):

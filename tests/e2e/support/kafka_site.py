@@ -80,7 +80,7 @@ class KafkaSite:
 
     def backlog(self, session=SESSION):
         """Returns the number of messages that a session has not acknowledged."""
-        row = wait_until(lambda: self.primary.ask("sessions show", client=session),
+        row = wait_until(lambda: self.primary.ask("clients show", client=session),
                          f"the session {session}", self.text)
         return row["queued"] + row["inflight"]
 

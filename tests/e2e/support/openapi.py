@@ -10,6 +10,7 @@ import gzip
 import http.client
 import json
 import os
+import re
 import socket
 
 from support.paths import ROOT
@@ -127,6 +128,14 @@ def check(method, path, status, content_type, body):
                 valid_lines.add(key)
 
 
+@functools.cache
+def forms():
+    """Returns the API's name of each form of a command, by the words that tandemqctl takes."""
+    return {tuple(typed.split()): name
+            for path in (ROOT / "src/admin/commands").glob("*_commands.cpp")
+            for name, typed in re.findall(r'"(.*)",\s+\.typed_as = "(.*)"', path.read_text())}
+
+
 def check_ctl(words, output):
     """Checks the output of tandemqctl, if it is the JSON response of a command of the API."""
     words = [str(word) for word in words]
@@ -135,7 +144,11 @@ def check_ctl(words, output):
     names = [word for word in words if not word.startswith("-")]
     if names[:1] == ["passwd"]:  # tandemqctl composes this output itself, also without a broker.
         return
-    for count in (3, 2, 1):
+    for (*command, flag), route in forms().items():
+        if names[:len(command)] == command and flag in words:
+            names = route.split()
+            break
+    for count in (2, 1):
         path = "/v1/" + "/".join(names[:count])
         if responses := responses_of("POST", path):
             [content_type] = responses["200"]["content"]

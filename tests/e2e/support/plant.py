@@ -208,7 +208,7 @@ class Plant:
             *([f"--witness={self.witness.url}"] if self.witness else [])))
         if witness is True:
             self.witness = self.machines[2]
-            pair_up(b, self.witness, invitation=("add-witness",))
+            pair_up(b, self.witness, invitation=("add", "witness"))
         a.run("tandemqctl", "passwd", "set", wire.LOGIN[0], input=wire.LOGIN[1])
         if self.roles()[0].host != primary:
             self.roles()[0].run("tandemqctl", "switchover")

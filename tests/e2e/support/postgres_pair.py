@@ -139,5 +139,5 @@ class PostgresPair:
 
 
 def unacknowledged(broker, name="postgresql"):
-    session = broker.ask("sessions show", client=f"$sink/{name}")
+    session = broker.ask("clients show", client=f"$sink/{name}")
     return session["inflight"] + session["queued"]

@@ -27,7 +27,7 @@ def leave_subscribed(one, version, name, topic, qos=2):
 def await_away(one, name):
     """Waits until the broker has seen the end of the session's connection. With network threads, a
     later packet of another client can overtake that end."""
-    wait_until(lambda: not one.ask("sessions show", client=name)["connected"], f"{name} to be away")
+    wait_until(lambda: not one.ask("clients show", client=name)["connected"], f"{name} to be away")
 
 
 def expect_time_left(message, expiry_s, since, waited_s=0):

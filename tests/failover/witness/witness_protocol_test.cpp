@@ -347,7 +347,7 @@ TEST_CASE("a witness that has lost its data is told anew by the leader, and only
   lab.pass(300ms);
   lab.talk(lab.a);
   CHECK_FALSE(lab.witness.entry().record);
-  CHECK(lab.a.protocol.error().find("witness repair") != std::string::npos);
+  CHECK(lab.a.protocol.error().find("witness init") != std::string::npos);
   WitnessRecord record = first_record(lab.a.protocol.us(), lab.a.protocol.ours(), kMode);
   lab.a.protocol.establish(record);
   lab.talk(lab.a);
