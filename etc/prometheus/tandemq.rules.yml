@@ -166,7 +166,7 @@ groups:
           summary: "{{ $labels.pair }}: the queue of a client is more than 80 % full"
           description: >-
             The deepest queue has {{ $value }} messages. A full queue drops messages or blocks
-            publishers, according to limits.queue_full. To see the clients, run: tandemqctl problems
+            publishers, according to queue_full. To see the clients, run: tandemqctl problems
 
       # The broker forecasts these from the recent growth.
       - alert: TandemqSoonFull

@@ -91,11 +91,11 @@ class AckPolicy {
 };
 
 // Chooses what happens to a message when a receiver's queue is full. A rule for its topic
-// (queue_full) overrides the default (limits.queue_full).
+// overrides the usual policy.
 class QueueFullPolicy {
  public:
-  explicit QueueFullPolicy(const Config& config) : usual_(config.limits.queue_full) {
-    for (const QueueFullRule& rule : config.queue_full_rules) topics_.add(rule.filter, rule.policy);
+  explicit QueueFullPolicy(const Config& config) : usual_(config.queue_full.usual) {
+    for (const QueueFullRule& rule : config.queue_full.rules) topics_.add(rule.filter, rule.policy);
   }
   [[nodiscard]] QueueFull of_topic(std::string_view topic) const {
     return topics_.find(topic, usual_);

@@ -8,6 +8,7 @@
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/terminal.hpp"
+#include "config/old_settings.hpp"
 #include "config/settings.hpp"
 #include "config/text_files.hpp"
 #include "config/tls/pkcs12.hpp"
@@ -51,11 +52,11 @@ int send_edits(const AdminClient& client, const Request& request,
 // ---------------------------------------------------------------- export and apply
 
 // Returns the setting's lines for a configuration file, or nothing if it has its default value.
-std::string setting_lines(const std::string& key, const std::string& values) {
+std::string setting_lines(std::string_view key, const std::string& values) {
   if (values == default_of(*find_option(key))) return {};
   if (is_ambiguous_zero(*find_option(key), values))
     return fmt::format("{} = {}\n", key, kNoneValue);
-  if (values.empty()) return key + " =\n";
+  if (values.empty()) return is_repeatable(*find_option(key)) ? "" : fmt::format("{} =\n", key);
   std::string text;
   for (const std::string_view line : split_lines(values))
     text += fmt::format("{} = {}\n", key, line);
@@ -100,7 +101,7 @@ Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std:
     if (is_setting(kind) && is_secret(name, content) && !with_secrets) {
       if (!content->empty()) rows.push_back({{"change", name + ": left out; it needs --secrets"}});
     } else if (is_setting(kind)) {
-      settings += setting_lines(name, *content);
+      settings += setting_lines(shown_item_name(name), *shown_item_content(name, content));
     } else if (kind == ItemKind::unknown) {
       rows.push_back({{"change", name + ": left out; this tandemqctl is older than the broker"}});
     } else if (!item.value("set", false)) {
@@ -127,11 +128,14 @@ Result<void> add_settings(const std::string& text, const std::string& path,
   Config config;
   std::set<std::string> seen;
   for (const Setting& one : list.settings) {
-    const ItemKind kind = kind_of_item(one.key);
+    if (const std::string warning = old_name_warning(one); !warning.empty())
+      print_note(fmt::format("warning: {}: {}", one.place, warning));
+    const std::string item = with_old_names(one).key;
+    const ItemKind kind = kind_of_item(item);
     if (!is_setting(kind))
       return failure("{}: {} is not a shared setting. Set it in {} on each node.", one.place,
                      one.key, kConfigFile);
-    if (!seen.insert(one.key).second && kind == ItemKind::value)
+    if (!seen.insert(item).second && kind == ItemKind::value)
       return failure("{}: {} is set twice.", one.place, one.key);
     if (is_ambiguous_zero(*find_option(one.key), one.value))
       return failure("{}: {}", one.place, ambiguous_zero_error(one.key));

@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "config/config.hpp"
+#include "config/renames.hpp"
 #include "config/rule_text.hpp"
 #include "config/sync_policy.hpp"
 
@@ -10,8 +11,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::array<std::string_view, kCommitLevels> kNames = {
-    "memory", "async", "local", "received", "standby", "standby_flushed"};
+constexpr std::array<std::string_view, kCommitLevels> kNames = {"memory",   "async",   "local",
+                                                                "received", "written", "flushed"};
 constexpr std::array kOffered = {CommitLevel::memory, CommitLevel::local, CommitLevel::written,
                                  CommitLevel::flushed};
 constexpr std::string_view kImmediate = "immediate";
@@ -23,9 +24,10 @@ std::string_view name(CommitLevel level) {
 }
 
 Result<CommitLevel> parse_ack_level(std::string_view text) {
+  if (const Rename* const row = find_rename(NameKind::value, text, "ack")) text = row->new_name;
   for (const CommitLevel level : kOffered)
     if (name(level) == text) return level;
-  return failure("'{}' is not a level: expected memory, local, standby or standby_flushed", text);
+  return failure("'{}' is not a level: expected memory, local, written or flushed", text);
 }
 
 Result<AckRule> parse_ack_rule(std::string_view text) {

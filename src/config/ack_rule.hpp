@@ -14,10 +14,10 @@ namespace tandemq {
 
 struct Config;
 
-// Returns the level's name in settings: memory, local, standby or standby_flushed. The levels async
+// Returns the level's name in settings: memory, local, written or flushed. The levels async
 // and received exist only as a node's default.
 std::string_view name(CommitLevel level);
-// Parses memory, local, standby or standby_flushed. The error quotes the text.
+// Parses memory, local, written or flushed, or an old name. The error quotes the text.
 Result<CommitLevel> parse_ack_level(std::string_view text);
 
 // Parses "LEVEL topic FILTER" or "LEVEL user NAME", where LEVEL may also be "immediate". The error

@@ -61,8 +61,8 @@ struct Config {
   std::string managed;                        // The names of items, separated by white space.
   std::vector<std::string> auto_replay;       // Topic filters.
   std::vector<AckRule> acks;
-  std::vector<QueueFullRule> queue_full_rules;  // Overrides of limits.queue_full.
-  std::vector<ExpiryRule> expiry_rules;         // The rules of mqtt.message_expiry.
+  QueueFullConfig queue_full;
+  std::vector<ExpiryRule> expiry_rules;  // The rules of mqtt.message_expiry.
   std::vector<TrustRule> trust_rules;
   AuthConfig auth;
   AuditConfig audit;

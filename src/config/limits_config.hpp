@@ -44,7 +44,6 @@ struct LimitsConfig {
   std::uint64_t max_queued_bytes = 268'435'456;       // Per session.
   std::uint32_t bridge_queued_messages = 1'000'000;   // Per bridge or sink.
   std::uint64_t bridge_queued_bytes = 4'294'967'296;  // Per bridge or sink.
-  QueueFull queue_full = QueueFull::drop_oldest;
   Milliseconds block_timeout = 30s;     // The longest wait of a publisher for a full queue.
   std::uint16_t max_topic_alias = 10;   // The most aliases that a client may assign.
   ClientCompatibility compatibility{};  // Copied from a ListenerConfig.

@@ -5,6 +5,7 @@
 #include "base/text.hpp"
 #include "config/check.hpp"
 #include "config/listeners/listener_url.hpp"
+#include "config/old_settings.hpp"
 #include "config/options/options.hpp"
 
 #include <algorithm>
@@ -36,21 +37,27 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
   loaded.findings.insert(loaded.findings.end(), list.findings.begin(), list.findings.end());
   std::map<std::string, std::string> places;  // The place where each key was last set.
   std::vector<std::string_view> files;        // The source file of each listener.
-  for (const Setting& setting : list.settings) {
+  for (const Setting& written : list.settings) {
+    if (const std::string warning = old_name_warning(written); !warning.empty()) {
+      loaded.old_names.push_back(fmt::format("{}: {}", written.place, warning));
+      loaded.findings.push_back({Finding::Severity::warning, loaded.old_names.back()});
+    }
+    const Setting setting = with_new_names(written);
+    const std::string item = with_old_names(setting).key;  // One of merged_keys().
     const ConfigOption* option = find_option(setting.key);
     ENSURE(option != nullptr, "a list of settings holds known keys only");
-    const auto [last, is_first] = places.try_emplace(setting.key, setting.place);
+    const bool is_list = is_repeatable(*option) && item == setting.key;
+    const auto [last, is_first] = places.try_emplace(item, setting.place);
     // A later file overrides an earlier one, but setting a key twice in one file is an error.
-    if (!is_first && !is_repeatable(*option) &&
-        source_of(last->second) == source_of(setting.place)) {
+    if (!is_first && !is_list && source_of(last->second) == source_of(setting.place)) {
       loaded.findings.push_back(
           {Finding::Severity::error,
            fmt::format("{}: {} was set before, at {}", setting.place, setting.key, last->second)});
       continue;
     }
-    last->second = loaded.config.places[setting.key] = setting.place;
+    last->second = loaded.config.places[item] = setting.place;
     // A list in a variable or on the command line replaces an earlier list instead of extending it.
-    if (is_first) clear_value(loaded.config, *option);
+    if (is_first && is_list) clear_value(loaded.config, *option);
     if (!is_first && setting.key == "listener" && setting.value.empty()) {
       loaded.config.listeners.clear();
       files.clear();
@@ -63,7 +70,7 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
       loaded.findings.push_back(
           {Finding::Severity::error, fmt::format("{}: {}", setting.place, done.error().text)});
     } else if (loaded.config.listeners.size() > files.size() && setting.key == "listener") {
-      files.push_back(source_of(setting.place));
+      files.push_back(source_of(written.place));
       drop_replaced(loaded.config.listeners, files);
     }
   }
@@ -72,9 +79,9 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
 std::vector<std::string> keys_not_overridden(const SettingList& list, const SettingList& later) {
   std::vector<std::string> keys;
   for (const Setting& setting : list.settings)
-    if (std::ranges::count(later.settings, setting.key, &Setting::key) == 0 &&
-        std::ranges::count(keys, setting.key) == 0)
-      keys.push_back(setting.key);
+    if (const std::string key = with_old_names(setting).key; std::ranges::count(keys, key) == 0)
+      keys.push_back(key);
+  for (const Setting& setting : later.settings) std::erase(keys, with_old_names(setting).key);
   return keys;
 }
 

@@ -15,8 +15,9 @@
 namespace tandemq {
 
 struct LoadedConfig {
-  Config config;                  // Invalid if any finding is an error.
-  std::vector<Finding> findings;  // The findings from parsing and from check_config().
+  Config config;                         // Invalid if any finding is an error.
+  std::vector<Finding> findings;         // The findings from parsing and from check_config().
+  std::vector<std::string> old_names{};  // The warnings about old names, which a reload repeats.
 };
 
 // Returns the size in bytes of the disk that holds a data.dir, or UINT64_MAX if it is not known.

@@ -1,5 +1,5 @@
-// Parses and prints the policies for full queues: limits.queue_full for all topics, and
-// `queue_full` rules for some. Pure functions; any thread.
+// Parses and prints the policies for full queues, which are the values of `queue_full`.
+// Pure functions; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -18,7 +18,7 @@ constexpr std::string_view name(QueueFull policy) {
   return kQueueFullNames[static_cast<std::size_t>(policy)];
 }
 
-// Parses "POLICY topic FILTER". The error quotes the text and says which part is wrong.
+// Parses "POLICY" or "POLICY topic FILTER". The error quotes the text and says which part is wrong.
 Result<QueueFullRule> parse_queue_full_rule(std::string_view text);
 std::string text_of(const QueueFullRule& rule);
 

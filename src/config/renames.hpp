@@ -1,6 +1,6 @@
 // The one table of names that tandemq used to have. An old command or option is refused with an
-// error that gives the new one. An old setting or value is translated with a warning, whether it
-// comes from a file, the log or the other node. CHANGELOG.md lists the same names.
+// error that gives the new one. An old setting or value is translated, with a warning if an
+// operator wrote it; see old_settings.hpp. CHANGELOG.md lists the same names.
 #pragma once
 
 #include <span>

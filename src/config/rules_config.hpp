@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace tandemq {
 
@@ -24,7 +25,12 @@ struct AckRule {
 // The policy for messages that match a filter when a subscriber's queue is full.
 struct QueueFullRule {
   QueueFull policy{};
-  std::string filter;
+  std::string filter;  // Empty for a policy without a topic, which becomes QueueFullConfig::usual.
+};
+
+struct QueueFullConfig {
+  QueueFull usual = QueueFull::drop_oldest;  // The policy for the topics that no rule matches.
+  std::vector<QueueFullRule> rules;
 };
 
 // The greatest age at which messages that match a filter are still sent.

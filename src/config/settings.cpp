@@ -3,6 +3,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/key_value.hpp"
+#include "config/old_settings.hpp"
 #include "config/options/options.hpp"
 #include "config/options/secret_values.hpp"
 
@@ -25,7 +26,8 @@ constexpr std::string_view kMosquittoKeys[] = {
 po::options_description known_options(const std::vector<CommandSwitch>& switches) {
   po::options_description known;
   for (const ConfigOption& option : config_options())
-    known.add_options()(std::string(option.key).c_str(), po::value<std::string>());
+    for (const std::string& key : merged_keys(option.key))
+      known.add_options()(key.c_str(), po::value<std::string>());
   for (const CommandSwitch& extra : switches) {
     const std::string name(extra.name);
     if (extra.has_value)

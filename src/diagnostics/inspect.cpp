@@ -128,8 +128,8 @@ StatusReport inspect_status(const BrokerContext& context, Instant now) {
     if (listener.ack)
       report.ack_rules.push_back(fmt::format("{} listener {}", name(*listener.ack), listener.url));
   for (const AckRule& rule : context.policy.config.acks) report.ack_rules.push_back(text_of(rule));
-  report.queue_full = context.policy.config.limits.queue_full;
-  for (const QueueFullRule& rule : context.policy.config.queue_full_rules)
+  report.queue_full = context.policy.config.queue_full.usual;
+  for (const QueueFullRule& rule : context.policy.config.queue_full.rules)
     report.queue_full_rules.push_back(text_of(rule));
   report.queue_levels = context.telemetry.queue_levels.counts();
   report.fullest_queues = list_fullest_queues(context, now, kFullestQueues);

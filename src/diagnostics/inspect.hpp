@@ -53,7 +53,7 @@ struct StatusReport {
   std::size_t publishers_blocked = 0;
   CommitLevel level{};                        // The level at which the node acknowledges.
   std::vector<std::string> ack_rules;         // The listeners and rules with their own level.
-  QueueFull queue_full{};                     // limits.queue_full,
+  QueueFull queue_full{};                     // The policy for topics without a rule.
   std::vector<std::string> queue_full_rules;  // The rules for particular topics.
   // See QueueLevels::counts().
   std::array<std::size_t, QueueLevels::kPercent.size()> queue_levels{};

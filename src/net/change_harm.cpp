@@ -34,11 +34,9 @@ bool lowers_a_storage_limit(const LimitsConfig& before, const LimitsConfig& afte
 // Returns whether the policies for full queues change, and one of the new ones is drop_oldest.
 bool may_drop_more(const Config& before, const Config& after) {
   const ConfigOption& rules = *find_option("queue_full");
-  if (before.limits.queue_full == after.limits.queue_full &&
-      values_of(before, rules) == values_of(after, rules))
-    return false;
-  return after.limits.queue_full == QueueFull::drop_oldest ||
-         std::ranges::count(after.queue_full_rules, QueueFull::drop_oldest,
+  if (values_of(before, rules) == values_of(after, rules)) return false;
+  return after.queue_full.usual == QueueFull::drop_oldest ||
+         std::ranges::count(after.queue_full.rules, QueueFull::drop_oldest,
                             &QueueFullRule::policy) > 0;
 }
 

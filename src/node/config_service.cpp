@@ -362,7 +362,7 @@ Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool fo
   if (!proposal) return refuse(proposal.error(), !running.managed.empty() && !edits->empty());
   proposal = check_file_edits(view, std::move(*proposal), force);
   if (!proposal) return refuse(proposal.error(), true);
-  Lines lines;
+  Lines lines = loaded.old_names;
   for (const ReloadChange& one : compare(running, proposal->built.settings.config))
     lines.push_back(describe_change(one));
   for (const ReloadChange& one : compare(local->config, loaded.config))

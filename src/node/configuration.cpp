@@ -21,7 +21,7 @@ namespace {
 // Returns why this node's line of an outdated setting has no effect, or "" if it has no such line.
 std::string unused_line_note(const LocalCopy& setting, const ConfigHistory& history) {
   if (setting.place.empty()) return {};
-  std::string line = setting.name;
+  std::string line(shown_item_name(setting.name));
   std::string active = "the values that 'tandemqctl config show' lists";
   if (kind_of_item(setting.name) == ItemKind::value) {
     const ConfigOption& option = *find_option(setting.name);

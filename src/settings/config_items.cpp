@@ -4,6 +4,7 @@
 #include "access/lines.hpp"
 #include "base/text.hpp"
 #include "bridge/bridge_text.hpp"
+#include "config/old_settings.hpp"
 #include "config/shared_settings.hpp"
 
 #include <algorithm>
@@ -56,9 +57,10 @@ bool is_listener_name(std::string_view text) {
          text.find_first_not_of("0123456789-") == std::string_view::npos;
 }
 
-Result<void> set_values(Config& config, const ConfigOption& option, std::string_view lines) {
+Result<void> set_values(Config& config, std::string_view name, std::string_view lines) {
+  const ConfigOption& option = *find_option(name);
+  if (kind_of_item(name) == ItemKind::value) return set_value(config, option, lines);
   clear_value(config, option);
-  if (!is_repeatable(option)) return set_value(config, option, lines);
   for (const std::string_view line : split_lines(lines))
     if (auto done = set_value(config, option, line); !done) return done;
   return {};
@@ -77,7 +79,7 @@ std::string hash_of(const ItemContent& content) {
 ItemKind kind_of_item(std::string_view name) {
   if (const ConfigOption* const option = find_option(name)) {
     if (!is_replicated(*option) || names_file(*option)) return ItemKind::unknown;
-    return is_repeatable(*option) ? ItemKind::list : ItemKind::value;
+    return is_repeatable(*option) && name == option->key ? ItemKind::list : ItemKind::value;
   }
   for (const GlobalFile& file : kGlobalFiles)
     if (name == file.name) return file.kind;
@@ -149,18 +151,36 @@ ItemContents item_settings(const Config& config) {
   ItemContents items;
   for (const ConfigOption& option : config_options()) {
     if (!is_setting(kind_of_item(option.key)) || !takes_part(config, option.key)) continue;
-    std::string lines;
-    for (const std::string& value : values_of(config, option)) append_item(lines, value, "\n");
-    if (option.range.has_none && lines == kNoneValue) lines = "0";
-    items.emplace(option.key, make_content(std::move(lines)));
+    for (const std::string& name : merged_keys(option.key)) {
+      std::string lines;
+      for (const std::string& value : values_of(config, option)) {
+        const Setting logged = with_old_names({std::string(option.key), value, {}});
+        if (logged.key == name) append_item(lines, logged.value, "\n");
+      }
+      if (option.range.has_none && lines == kNoneValue) lines = "0";
+      items.emplace(name, make_content(std::move(lines)));
+    }
   }
   return items;
+}
+
+std::string_view shown_item_name(std::string_view name) {
+  const ConfigOption* const option = find_option(name);
+  return option != nullptr ? option->key : name;
+}
+
+ItemContent shown_item_content(std::string_view name, const ItemContent& content) {
+  if (!content || kind_of_item(name) != ItemKind::list) return content;
+  std::string lines;
+  for (const std::string_view line : split_lines(*content))
+    append_item(lines, with_new_names({std::string(name), std::string(line), {}}).value, "\n");
+  return make_content(std::move(lines));
 }
 
 Result<void> apply_items(const ItemContents& items, Config& config, FileContents& files) {
   for (const auto& [name, content] : items) {
     if (!content || !is_setting(kind_of_item(name)) || !takes_part(config, name)) continue;
-    if (auto done = set_values(config, *find_option(name), *content); !done) return done;
+    if (auto done = set_values(config, name, *content); !done) return done;
   }
   for (ItemFile& file : item_files(config)) {
     const auto item = items.find(file.name);

@@ -73,7 +73,11 @@ struct ItemFile {
 // listeners share is one item, which is named after the lowest port.
 std::vector<ItemFile> item_files(const Config& config);
 // Returns the values of the settings that the log replicates, by key, with one value on each line.
+// Keys and values have their old names; see config/old_settings.hpp.
 ItemContents item_settings(const Config& config);
+// Return the name and the content of an item with the current names, for an operator.
+std::string_view shown_item_name(std::string_view name);
+ItemContent shown_item_content(std::string_view name, const ItemContent& content);
 
 // Overrides a node's own settings and files with the items. Ignores unknown items. Fails, and names
 // the setting, if this version of tandemq does not accept a value.

@@ -156,7 +156,7 @@ ItemDiff diff_of(std::string_view name, const ItemContent& before, const ItemCon
   } else if (name == kAccountsItem) {
     diff = diff_of_accounts(before, after);
   } else if (is_text) {
-    diff = diff_of_lines(before, after);
+    diff = diff_of_lines(shown_item_content(name, before), shown_item_content(name, after));
   } else if (kind == ItemKind::value) {
     const ConfigOption& option = *find_option(name);
     diff.summary = fmt::format("'{}' to '{}'", shown_value(option, before ? *before : ""),
@@ -166,7 +166,7 @@ ItemDiff diff_of(std::string_view name, const ItemContent& before, const ItemCon
   }
   if (!after && kind != ItemKind::bridges)
     diff.summary = kind == ItemKind::rules ? "unset, so all topics are open" : "unset";
-  diff.summary = fmt::format("{}: {}", name, diff.summary);
+  diff.summary = fmt::format("{}: {}", shown_item_name(name), diff.summary);
   if (const std::size_t count = diff.lines.size(); count > kDiffLinesMax) {
     diff.lines.resize(kDiffLinesMax);
     diff.lines.back() = fmt::format("and {} more", count - kDiffLinesMax + 1);

@@ -67,8 +67,12 @@ std::vector<Finding> check_managed(const Config& config) {
 }
 
 std::string owner_note(const Config& config, std::string_view name) {
-  if (is_set_by_variable(config, name))
-    return fmt::format("{} is set by {}: change that variable instead.", name, variable_of(name));
+  if (is_set_by_variable(config, name)) {
+    // A renamed setting has two variables, and its place is the one in use.
+    const auto place = config.places.find(std::string(name));
+    return fmt::format("{} is set by {}: change that variable instead.", shown_item_name(name),
+                       place != config.places.end() ? place->second : variable_of(name));
+  }
   if (!is_managed(config, name)) return {};
   for (const ItemFile& file : manageable_files(config))
     if (file.name == name)

@@ -3,6 +3,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/check.hpp"
+#include "config/old_settings.hpp"
 #include "config/shared_settings.hpp"
 #include "settings/config_items.hpp"
 #include "settings/managed_items.hpp"
@@ -17,6 +18,7 @@ Result<void> replace_values(Config& config, const ConfigOption& option,
                             const std::vector<std::string>& values) {
   if (values.size() > 1 && !is_repeatable(option))
     return failure("{} takes one value. Put a value with spaces in quotes.", option.key);
+  if (values.empty()) copy_value(Config{}, config, option);
   clear_value(config, option);
   for (const std::string& value : values) {
     // An item has one value on each line, and so has the file that `config export` writes.
@@ -64,15 +66,27 @@ Result<SettingEdit> edit_setting(const Config& active, const Config& own, std::s
                    nearest.empty() ? "" : fmt::format(" Did you mean '{}'?", nearest));
   }
   if (const std::string_view item = item_of_setting(key); !item.empty() && values.empty())
-    return SettingEdit{{std::string(item), nullptr}, {}};
+    return SettingEdit{{ItemEdit{std::string(item), nullptr}}, {}};
   if (std::string refusal = setting_refusal(own, *option); !refusal.empty())
     return failure(std::move(refusal));
   Config next = active;
-  return replace_values(next, *option, values).map([&] {
-    // The content must equal that of a node's file with the same value, such as 1M for 1024K.
-    const std::string name(key);
-    return SettingEdit{{name, item_settings(next).at(name)}, new_warnings(active, next)};
-  });
+  if (auto set = replace_values(next, *option, values); !set) return tl::unexpected(set.error());
+  SettingEdit change{{}, new_warnings(active, next)};
+  // The content must equal that of a node's file with the same value, such as 1M for 1024K.
+  const ItemContents before = item_settings(active);
+  const ItemContents after = item_settings(next);
+  for (const std::string& name : merged_keys(key)) {
+    if (name != key && *after.at(name) == *before.at(name)) continue;
+    if (const std::string note = owner_note(own, name); !note.empty()) return failure(note);
+    change.edits.push_back({name, after.at(name)});
+  }
+  for (const std::string& value : values) {
+    const std::string warning = old_name_warning({std::string(key), value, {}});
+    // An old key edits only its own item, so a rule would be lost.
+    if (key != option->key && split_words(value).size() != 1) return failure(warning);
+    if (!warning.empty()) change.warnings.push_back("warning: " + warning);
+  }
+  return change;
 }
 
 }  // namespace tandemq

@@ -23,8 +23,8 @@ std::string_view scope_of(const ConfigOption& option);
 std::string setting_refusal(const Config& own, const ConfigOption& option);
 
 struct SettingEdit {
-  ItemEdit edit;
-  std::vector<std::string> warnings;  // Those of check_config() that the change causes.
+  std::vector<ItemEdit> edits;        // The item of the key, then other merged_keys() that change.
+  std::vector<std::string> warnings;  // New warnings of check_config(), and those about old names.
 };
 // Returns the edit that gives the setting these values, or its default if there are none. Fails for
 // an unknown key, for a setting that a command cannot change, and for a value that is not allowed.

@@ -27,7 +27,7 @@ from support.ports import free_port  # noqa: E402
 LONG = "x" * 65_000
 YEAR_S = 31_536_000
 PERSISTENT = {"session_expiry": YEAR_S}
-OPTIONS = ("--limits.max_queued_messages=2", "--limits.queue_full=reject", "--audit.destination=/dev/null")
+OPTIONS = ("--limits.max_queued_messages=2", "--queue_full=reject", "--audit.destination=/dev/null")
 QUESTIONS = [("problems", {"all": True}), ("drops", {}), ("find", {"text": "xxxxxxxy"}),
              ("clients list", {"topic": "a/b"}), ("sessions list", {}), ("queue list", {}),
              ("subscriptions list", {"limit": 2000}), ("explain", {"client": "device"}),

@@ -60,7 +60,7 @@ TEST_CASE("a near miss is no problem if a later filter of the session matches") 
 TEST_CASE("the search for full receivers stops when its budget is spent") {
   Config config = quiet();
   config.limits.max_queued_messages = 1;
-  config.limits.queue_full = QueueFull::block;
+  config.queue_full.usual = QueueFull::block;
   Lab lab(config);
   Client& laptop = lab.join(v5("laptop", 1'000));
   laptop.subscribe("#", 1);

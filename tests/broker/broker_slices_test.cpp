@@ -54,7 +54,7 @@ TEST_CASE("parked packets of a client are handled in slices, in order") {
 TEST_CASE("blocked publishers are retried in slices, in order") {
   Config config = quiet();
   config.limits.max_queued_messages = 1;
-  config.limits.queue_full = QueueFull::block;
+  config.queue_full.usual = QueueFull::block;
   Lab lab(config);
   Client& sleeper = lab.join(v5("s", 1'000));
   sleeper.subscribe("t", 1);

@@ -136,7 +136,7 @@ TEST_CASE("room in a queue does not let a publisher store on a full disk") {
 TEST_CASE("a message that is refused for the disk costs no other its place in a queue") {
   Config config = quiet();
   config.limits.max_queued_messages = 2;
-  config.limits.queue_full = QueueFull::drop_oldest;
+  config.queue_full.usual = QueueFull::drop_oldest;
   Lab lab(config);
   leave_receiver(lab);
   Client& publisher = lab.join(v5("p"));

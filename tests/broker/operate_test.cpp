@@ -123,7 +123,7 @@ TEST_CASE("a purge does no more than a page at once") {
 TEST_CASE("a purge makes room for a publisher that waits") {
   Config config;
   config.limits.max_queued_messages = 1;
-  config.limits.queue_full = QueueFull::block;
+  config.queue_full.usual = QueueFull::block;
   Lab lab(config);
   Client& client = lab.join(v5("c", 60));
   client.subscribe("t", 1);
@@ -184,7 +184,7 @@ TEST_CASE("an operator's message that the settings forbid is refused with a reas
 TEST_CASE("reject: an operator's message for a full queue is refused and goes to nobody") {
   Config config;
   config.limits.max_queued_messages = 1;
-  config.limits.queue_full = QueueFull::reject;
+  config.queue_full.usual = QueueFull::reject;
   Lab lab(config);
   Client& client = lab.join(v5("c", 60));
   client.subscribe("t", 1);

@@ -28,7 +28,7 @@ void commit_at(Lab& lab, CommitLevel level) {
 }  // namespace
 
 TEST_CASE("a topic counts before the user, the user before the listener, that before the node") {
-  Config config = with_rules({"memory topic t/#", "standby_flushed topic t/x", "local user u"});
+  Config config = with_rules({"memory topic t/#", "flushed topic t/x", "local user u"});
   config.listeners.push_back({"mqtt://h:1", "mqtt", "h", 1, CommitLevel::flushed});
   const AckPolicy policy(config);
   CHECK(policy.of_client("mqtt://h:2", "v").by == By::node);
@@ -61,7 +61,7 @@ TEST_CASE("an acknowledgement that waits for nothing leaves at once, what it is 
 }
 
 TEST_CASE("one that waits for more does so, and holds up no receiver") {
-  Lab lab(with_rules({"standby_flushed topic t", "local topic l"}));
+  Lab lab(with_rules({"flushed topic t", "local topic l"}));
   Client& receiver = lab.join(v5("r", 10));
   receiver.subscribe("#", 1);
   Client& publisher = lab.join(v5("p"));
@@ -80,7 +80,7 @@ TEST_CASE("one that waits for more does so, and holds up no receiver") {
 }
 
 TEST_CASE("what goes to one client stays in order, whatever each of it waits for") {
-  Lab lab(with_rules({"standby_flushed topic f", "local topic l", "memory topic m"}));
+  Lab lab(with_rules({"flushed topic f", "local topic l", "memory topic m"}));
   lab.join(v5("r", 10)).subscribe("#", 1);
   Client& publisher = lab.join(v5("p"));
   lab.holds_commits = true;

@@ -9,16 +9,16 @@
 using namespace tandemq;
 
 TEST_CASE("a rule has a level and says whom it is about, and is written as it was read") {
-  for (const char* text : {"memory topic telemetry/#", "local topic +/state", "standby user plc 7",
-                           "standby_flushed user meter", "memory topic $x/+",
-                           "immediate topic commands/#", "immediate user hmi"}) {
+  for (const char* text : {"memory topic telemetry/#", "local topic +/state", "written user plc 7",
+                           "flushed user meter", "memory topic $x/+", "immediate topic commands/#",
+                           "immediate user hmi"}) {
     const auto rule = parse_ack_rule(text);
     REQUIRE_MESSAGE(rule.has_value(), text);
     CHECK(text_of(*rule) == text);
   }
-  const auto rule = parse_ack_rule("  standby_flushed \t topic   orders/# ");
+  const auto rule = parse_ack_rule("  flushed \t topic   orders/# ");
   CHECK_FALSE(rule.has_value());  // A blank is part of a topic.
-  const auto wide = parse_ack_rule("standby  user  a b");
+  const auto wide = parse_ack_rule("written  user  a b");
   REQUIRE(wide.has_value());
   CHECK(wide->level == CommitLevel::written);
   CHECK(wide->scope == AckRule::Scope::user);
@@ -31,8 +31,8 @@ TEST_CASE("what is no rule is refused with the reason") {
     const char* why;
   };
   constexpr Row kRows[] = {
-      {"", "'' is not a level: expected memory, local, standby or standby_flushed"},
-      {"flushed topic a", "'flushed' is not a level"},
+      {"", "'' is not a level: expected memory, local, written or flushed"},
+      {"received topic a", "'received' is not a level"},
       {"async user a", "'async' is not a level"},
       {"memory", "expected 'topic FILTER' or 'user NAME' after the level"},
       {"memory client a", "expected 'topic FILTER' or 'user NAME' after the level"},

@@ -13,6 +13,7 @@ TEST_CASE("a rule for full queues has a policy and a topic filter, and is writte
     REQUIRE_MESSAGE(rule.has_value(), text);
     CHECK(text_of(*rule) == text);
   }
+  CHECK(parse_queue_full_rule("block")->filter.empty());
   CHECK(parse_queue_full_rule("block  topic  a")->policy == QueueFull::block);
 }
 
@@ -22,9 +23,8 @@ TEST_CASE("a text that is not a rule for full queues is refused with the reason"
     const char* why;
   };
   constexpr Row kRows[] = {
-      {"", "expected reject, drop_oldest, drop_newest or block before 'topic FILTER'"},
+      {"", "expected reject, drop_oldest, drop_newest or block"},
       {"drop topic a", "expected reject, drop_oldest, drop_newest or block"},
-      {"block", "for all topics set limits.queue_full"},
       {"block user a", "expected 'topic FILTER' after 'block'"},
       {"block topic", "'' is not a topic filter"},
       {"block topic $share/g/a", "'$share/g/a' is not a topic filter"},

@@ -79,7 +79,7 @@ TEST_CASE("a file without a name is refused") {
 TEST_CASE("the help names every switch and every key") {
   const std::string help = output_of({"--help"}).output;
   for (const char* word : {"--config=FILE", "--help", "--version", "--check-config",
-                           "--print-config-sample", "--print-config-man", "--limits.queue_full"})
+                           "--print-config-sample", "--print-config-man", "--queue_full"})
     CHECK_MESSAGE(help.find(word) != std::string::npos, word);
 }
 

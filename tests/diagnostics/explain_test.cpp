@@ -298,7 +298,7 @@ TEST_CASE("each drop and visit is counted once, however much of it the History s
   for (const std::size_t history_size : {4U, 16U, 64U, 1'024U}) {
     Config config = quiet();
     config.limits.max_queued_messages = 2;
-    config.limits.queue_full = QueueFull::drop_oldest;
+    config.queue_full.usual = QueueFull::drop_oldest;
     Lab lab(config);
     lab.context().telemetry.history = History(history_size);
     lab.join(v5("visitor")).disconnect();

@@ -57,7 +57,7 @@ TEST_CASE("the status counts what the broker holds and has done") {
 TEST_CASE("drops are counted by reason in the status") {
   Config config;
   config.limits.max_queued_messages = 1;
-  config.limits.queue_full = QueueFull::drop_newest;
+  config.queue_full.usual = QueueFull::drop_newest;
   Lab lab(config);
   Client& client = lab.join(v5("c", 60));
   client.subscribe("t", 1);

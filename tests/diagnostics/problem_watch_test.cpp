@@ -18,7 +18,7 @@ using Lines = std::vector<std::string>;
 Config blocking_packing() {
   Config config = quiet();
   config.limits.max_queued_messages = 2;
-  config.queue_full_rules = {{QueueFull::block, "packing/#"}};
+  config.queue_full.rules = {{QueueFull::block, "packing/#"}};
   return config;
 }
 
@@ -36,7 +36,7 @@ TEST_CASE("a full queue names the client that is away, and the publishers that i
   for (const QueueFull policy : {QueueFull::block, QueueFull::reject}) {
     Config config = quiet();
     config.limits.max_queued_messages = 2;
-    config.limits.queue_full = policy;
+    config.queue_full.usual = policy;
     Lab lab(config);
     ProblemWatch watch;
     Client& laptop = lab.join(v5("old-laptop", 1'000'000));

@@ -40,7 +40,7 @@ Config fuzz_config(std::uint8_t variant) {
   config.limits.max_topic_alias = (variant & 0x02U) == 0 ? 5 : 0;
   config.limits.compatibility.send_topic_aliases = config.limits.max_topic_alias;
   config.limits.message_rate = (variant & 0x0CU) == 0x0CU ? 1 : 0;
-  config.limits.queue_full = static_cast<QueueFull>(variant / 16U % 4U);
+  config.queue_full.usual = static_cast<QueueFull>(variant / 16U % 4U);
   config.limits.connections_per_address = (variant & 0x40U) == 0 ? 0 : 3;
   config.limits.connections_per_user = (variant & 0x40U) == 0 ? 0 : 2;
   config.mqtt.queue_qos0 = (variant & 0x04U) == 0;

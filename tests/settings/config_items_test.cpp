@@ -39,7 +39,7 @@ TEST_CASE("no path, listener, program or rule of the pair is an item") {
 TEST_CASE("items replace the settings and files of another node") {
   const Config first = config_of(
       "limits.max_packet_size = 2M\nqueue_full = drop_oldest topic a/#\nqueue_full = drop_oldest "
-      "topic b/#\n");
+      "topic b/#\nqueue_full = block\nack = flushed topic a\n");
   ItemContents items = item_settings(first);
   items["acl"] = make_content("topic read #\n");
   items["passwd"] = nullptr;
@@ -48,7 +48,7 @@ TEST_CASE("items replace the settings and files of another node") {
   FileContents files;
   REQUIRE(apply_items(items, second, files));
   for (const auto& [name, content] : item_settings(second)) CHECK(*content == *items.at(name));
-  CHECK(second.queue_full_rules.size() == 2);
+  CHECK(second.queue_full.rules.size() == 2);
   CHECK(second.auth.password_file.empty());
   CHECK(files.read(second.auth.acl_file).value() == "topic read #\n");
   CHECK_FALSE(apply_items({{"limits.max_packet_size", make_content("big")}}, second, files));

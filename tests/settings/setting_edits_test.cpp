@@ -16,7 +16,7 @@ namespace {
 std::string edited(const std::string& key, const std::vector<std::string>& values,
                    const Config& config = {}) {
   const auto one = edit_setting(config, config, key, values);
-  return one ? *one->edit.content : "refused: " + one.error().text;
+  return one ? *one->edits.front().content : "refused: " + one.error().text;
 }
 
 }  // namespace
@@ -29,6 +29,23 @@ TEST_CASE("a value is stored as a node's file would give it, and no value means 
   CHECK(edited("queue_full", {"block topic a/#", "reject topic b"}, config) ==
         "block topic a/#\nreject topic b");
   CHECK(edited("queue_full", {}, config).empty());
+}
+
+TEST_CASE("the log gets the old names, and a new list of rules keeps the usual policy") {
+  Config config;
+  config.queue_full.usual = QueueFull::reject;
+  const auto logged = [&](const char* key, const std::vector<std::string>& values) {
+    const SettingEdit change = edit_setting(config, config, key, values).value();
+    std::string text;
+    for (const ItemEdit& edit : change.edits) text += edit.name + "=" + *edit.content + ";";
+    return text;
+  };
+  CHECK(logged("ack", {"flushed user written"}) == "ack=standby_flushed user written;");
+  CHECK(logged("queue_full", {"block topic a"}) == "queue_full=block topic a;");
+  CHECK(logged("queue_full", {"block"}) == "queue_full=;limits.queue_full=block;");
+  CHECK(logged("queue_full", {}) == "queue_full=;limits.queue_full=drop_oldest;");
+  CHECK(logged("limits.queue_full", {"block"}) == "limits.queue_full=block;");
+  CHECK(edited("limits.queue_full", {"block topic a"}).starts_with("refused"));
 }
 
 TEST_CASE("a wrong key or value is refused with advice") {
@@ -73,9 +90,9 @@ TEST_CASE("a reload undoes no command, and a later edit of the file applies") {
   };
   commit({key, make_content("5")});
   CHECK(edits_at_reload("5") == 0);
-  commit(edit_setting({}, {}, key, {"7"}).value().edit);
+  commit(edit_setting({}, {}, key, {"7"}).value().edits.front());
   CHECK(edits_at_reload("5") == 0);
-  commit(edit_setting({}, {}, key, {}).value().edit);
+  commit(edit_setting({}, {}, key, {}).value().edits.front());
   CHECK(edits_at_reload("5") == 0);
   CHECK(edits_at_reload("9") == 1);
 }

@@ -39,7 +39,8 @@ bool is_plain_value(const ConfigOption& option, std::string_view text) {
   Config config;
   const bool is_plain = option.range.max > 0 || !option.range.words.empty() ||
                         std::holds_alternative<bool*>(option.field(config));
-  return is_plain && set_value(config, option, text).has_value();
+  const bool is_policy = option.key == "queue_full" && text.find_first_of(" \t") == text.npos;
+  return (is_plain || is_policy) && set_value(config, option, text).has_value();
 }
 
 bool may_audit_text(const CommandArgument& argument, std::string_view text, const Json& arguments) {

@@ -80,7 +80,7 @@ Result<ConfigEdits> alert_edits(const ConfigView& view, Json arguments) {
     const std::string text = value.is_string() ? value.get<std::string>() : json_text(value);
     auto one = edit_setting(view.active, *view.own, key, {text});
     if (!one) return tl::unexpected(std::move(one.error()));
-    edits.items.push_back(std::move(one->edit));
+    edits.items.push_back(std::move(one->edits.front()));
   }
   if (edits.items.empty()) return failure("Give at least one option, such as --webhook=URL.");
   return edits;

@@ -3,6 +3,7 @@
 #include "admin/handlers/config_edit.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "base/text.hpp"
+#include "config/old_settings.hpp"
 #include "config/options/options.hpp"
 #include "config/options/secret_values.hpp"
 #include "settings/managed_items.hpp"
@@ -46,7 +47,9 @@ Result<RowSource> show_config(const AdminContext& admin, const Json& arguments) 
     Json row = setting_row(sources->active, option);
     const std::string value = text_of(row, "value");
     const std::string default_value = default_of(option);
-    const auto place = sources->own->places.find(std::string(option.key));
+    auto place = sources->own->places.find(std::string(option.key));
+    if (place == sources->own->places.end())
+      place = sources->own->places.find(merged_keys(option.key).back());
     const bool overrides = place != sources->own->places.end() && scope_of(option) == "shared" &&
                            values_of(*sources->own, option) != values_of(sources->active, option);
     if (overrides) row["overrides"] = place->second;
@@ -79,7 +82,7 @@ Result<RowSource> set_config(const AdminContext& admin, const Json& arguments) {
       [key = text_of(arguments, "key"),
        values = arguments.value("value", std::vector<std::string>())](const ConfigView& view) {
         return edit_setting(view.active, *view.own, key, values).map([](SettingEdit one) {
-          return ConfigEdits{{std::move(one.edit)}, std::move(one.warnings)};
+          return ConfigEdits{std::move(one.edits), std::move(one.warnings)};
         });
       };
   return edit_config(admin, arguments, editor).map(single_page);

@@ -145,9 +145,9 @@ QueueReport inspect_queue(const BrokerContext& context, const Session& session, 
   report.inflight = queue.inflight_count();
   report.bytes = queue.queued_bytes();
   report.away_since = session.suspended_at;
-  report.policy = session.bridge ? QueueFull::drop_oldest : context.policy.config.limits.queue_full;
+  report.policy = session.bridge ? QueueFull::drop_oldest : context.policy.config.queue_full.usual;
   report.bridge = session.bridge;
-  report.has_rules = !context.policy.config.queue_full_rules.empty();
+  report.has_rules = !context.policy.config.queue_full.rules.empty();
   report.topic_policy = report.policy;
   if (report.messages == 0) return report;
   const MessageRef& newest = queue[queue.size() - 1].message();
@@ -206,9 +206,8 @@ std::string describe_queue(const QueueReport& report, std::string (*show)(std::i
   if (report.topic_policy != report.policy)
     return fmt::format("{} (queue_full = {} for '{}')", text, name(report.topic_policy),
                        report.topic);
-  return fmt::format(
-      "{} (limits.queue_full = {}){}", text, name(report.policy),
-      report.has_rules ? ", except for topics with a rule of their own (queue_full)" : "");
+  return fmt::format("{} (queue_full = {}){}", text, name(report.policy),
+                     report.has_rules ? ", except for topics with a rule of their own" : "");
 }
 
 }  // namespace tandemq

@@ -91,7 +91,7 @@ struct QueueReport {
   Instant away_since = Instant::never();  // Never if the client is connected.
   std::uint64_t per_hour = 0;             // The growth in messages, or 0 if unknown, full or idle.
   Milliseconds full_in{};                 // The time until it is full, or 0 if unknown or full.
-  QueueFull policy{};                     // limits.queue_full
+  QueueFull policy{};                     // The policy for topics without a rule.
   bool has_rules = false;                 // Whether some topics have another policy (queue_full).
   std::string topic;         // The topic of the newest message if there are such rules, or empty.
   QueueFull topic_policy{};  // The policy for that topic, or else `policy`.

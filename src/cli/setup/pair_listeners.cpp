@@ -4,6 +4,7 @@
 #include "base/ip_address.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "config/listeners/listener_url.hpp"
+#include "config/old_settings.hpp"
 #include "config/shared_settings.hpp"
 #include "config/vip_addresses.hpp"
 
@@ -54,9 +55,10 @@ std::string follower_listeners(const Config& config) {
   for (const ListenerConfig& listener : config.listeners) {
     if (is_local(listener)) continue;
     if (is_shared(listener, Config{})) {
-      everywhere += fmt::format("listener = {}\n", listener.url);
+      everywhere += line_with_old_names("listener", listener.url);
     } else if (std::find(ports.begin(), ports.end(), listener.port) == ports.end()) {
-      moved += fmt::format("listener = {}\n", url_with_host(listener, wildcard_for(listener.host)));
+      moved +=
+          line_with_old_names("listener", url_with_host(listener, wildcard_for(listener.host)));
       ports.push_back(listener.port);
     }
   }

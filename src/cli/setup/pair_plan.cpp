@@ -6,6 +6,7 @@
 #include "cli/setup/keepalived_choice.hpp"
 #include "cli/setup/pair_listeners.hpp"
 #include "config/listeners/listener_url.hpp"
+#include "config/old_settings.hpp"
 #include "config/options/options.hpp"
 #include "config/settings.hpp"
 #include "config/shared_settings.hpp"
@@ -85,7 +86,8 @@ std::string option_lines(const Config& config, Wanted wanted) {
   std::string text;
   for (const ConfigOption& option : config_options()) {
     if (!wanted(option) || value_of(config, option) == default_of(option)) continue;
-    for (const std::string& value : values_of(config, option)) text += line_of(option.key, value);
+    for (const std::string& value : values_of(config, option))
+      text += line_with_old_names(option.key, value);
   }
   return text;
 }
@@ -94,7 +96,7 @@ std::string option_lines(const Config& config, Wanted wanted) {
 std::string shared_lines(const Config& config) {
   std::string text;
   for (const ListenerConfig& listener : config.listeners)
-    if (!is_local(listener)) text += line_of("listener", listener.url);
+    if (!is_local(listener)) text += line_with_old_names("listener", listener.url);
   return text + option_lines(config, [](const ConfigOption& option) {
            const bool is_ours = option.key == "vip.address" || option.key == "failover.gateway";
            return option.key == "cluster.id" || (is_shared(option) && !is_ours);
@@ -445,7 +447,8 @@ Result<OfferedSettings> parse_offered_settings(const std::string& text) {
                      setting.value);
     if (auto set = set_value(offered.config, *find_option(setting.key), setting.value); !set)
       return tl::unexpected(set.error());
-    offered.text += line_of(setting.key, setting.value);
+    const Setting current = with_new_names(setting);
+    offered.text += line_of(current.key, current.value);
   }
   if (auto fit = check_shared_paths(offered.config); !fit) return tl::unexpected(fit.error());
   offered.files = shared_files(offered.config);

@@ -3,6 +3,7 @@
 #include "base/edit_distance.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "config/old_settings.hpp"
 #include "config/options/options.hpp"
 
 #include <algorithm>
@@ -56,6 +57,14 @@ std::string nearest_variable(std::string_view wrong) {
   return {};
 }
 
+// Returns the current or old key that the variable sets, or an empty text.
+std::string key_of_variable(std::string_view name) {
+  for (const ConfigOption& option : config_options())
+    for (const std::string& key : merged_keys(option.key))
+      if (variable_of(key) == name) return key;
+  return {};
+}
+
 Finding unknown_variable(std::string_view name) {
   const std::string nearest = nearest_variable(name);
   return {Finding::Severity::warning,
@@ -84,17 +93,14 @@ std::string variable_of(std::string_view key) {
 
 SettingList parse_environment(const std::vector<std::string>& entries) {
   SettingList list;
-  const auto options = config_options();
   for (const std::string& entry : entries) {
     std::string_view rest = entry;
     const std::string_view name = take_until(rest, '=');
     const std::string_view value = trim(rest);
     if (!name.starts_with(kVariablePrefix) || value.empty()) continue;
-    const auto option = std::ranges::find_if(
-        options, [name](const ConfigOption& one) { return variable_of(one.key) == name; });
-    if (option != options.end()) {
-      for (std::string& one : values_in_variable(*option, value))
-        list.settings.push_back({std::string(option->key), std::move(one), std::string(name)});
+    if (const std::string key = key_of_variable(name); !key.empty()) {
+      for (std::string& one : values_in_variable(*find_option(key), value))
+        list.settings.push_back({key, std::move(one), std::string(name)});
     } else if (!is_own_variable(name.substr(kVariablePrefix.size())) &&
                !is_link_variable(name, value)) {
       list.findings.push_back(unknown_variable(name));

@@ -10,6 +10,7 @@
 #include "config/listeners/listener_url.hpp"
 #include "config/options/options_rows.hpp"
 #include "config/queue_full_rule.hpp"
+#include "config/renames.hpp"
 #include "config/trust_rule.hpp"
 
 #include <algorithm>
@@ -46,7 +47,7 @@ std::optional<std::uint64_t> number_in(const ConfigOption& option, std::string_v
 }
 
 template <class Pointer>
-constexpr bool kIsList = false;
+constexpr bool kIsList = std::is_same_v<Pointer, QueueFullConfig*>;
 template <class Item>
 constexpr bool kIsList<std::vector<Item>*> = true;
 
@@ -93,8 +94,13 @@ struct Setter {
   Result<void> operator()(std::vector<AckRule>* field) const {
     return add_rule(field, parse_ack_rule);
   }
-  Result<void> operator()(std::vector<QueueFullRule>* field) const {
-    return add_rule(field, parse_queue_full_rule);
+  Result<void> operator()(QueueFullConfig* field) const {
+    const Result<void> added = add_rule(&field->rules, parse_queue_full_rule);
+    if (!field->rules.empty() && field->rules.back().filter.empty()) {
+      field->usual = field->rules.back().policy;
+      field->rules.pop_back();
+    }
+    return added;
   }
   Result<void> operator()(std::vector<ExpiryRule>* field) const {
     return add_rule(field, parse_expiry_rule);
@@ -159,6 +165,11 @@ struct Getter {
     for (const Rule& rule : *field) rules.push_back(text_of(rule));
     return rules;
   }
+  std::vector<std::string> operator()(QueueFullConfig* field) const {
+    std::vector<std::string> values = (*this)(&field->rules);
+    values.emplace_back(name(field->usual));
+    return values;
+  }
   std::vector<std::string> operator()(std::vector<std::string>* field) const { return *field; }
 };
 
@@ -194,8 +205,8 @@ struct Allowed {
   std::string operator()(std::vector<AckRule>*) const {
     return "LEVEL topic FILTER or LEVEL user NAME, repeatable";
   }
-  std::string operator()(std::vector<QueueFullRule>*) const {
-    return "POLICY topic FILTER, repeatable";
+  std::string operator()(QueueFullConfig*) const {
+    return "POLICY or POLICY topic FILTER, repeatable";
   }
   std::string operator()(std::vector<ExpiryRule>*) const {
     return "DURATION topic FILTER or never topic FILTER, repeatable";
@@ -228,6 +239,7 @@ std::span<const ConfigOption> config_options() {
 }
 
 const ConfigOption* find_option(std::string_view key) {
+  if (const Rename* const row = find_rename(NameKind::setting, key)) key = row->new_name;
   const auto options = config_options();
   const auto found = std::ranges::find(options, key, &ConfigOption::key);
   return found == options.end() ? nullptr : &*found;
@@ -276,7 +288,9 @@ void copy_value(const Config& from, Config& to, const ConfigOption& option) {
 }
 
 void clear_value(Config& config, const ConfigOption& option) {
-  copy_value(Config{}, config, option);
+  Config defaults;
+  defaults.queue_full.usual = config.queue_full.usual;
+  copy_value(defaults, config, option);
 }
 
 bool is_repeatable(const ConfigOption& option) {

@@ -22,10 +22,10 @@ namespace tandemq {
 // A pointer to an option's field in a Config. Its type determines how the value is parsed.
 using ConfigField =
     std::variant<bool*, std::uint8_t*, std::uint16_t*, std::uint32_t*, std::uint64_t*,
-                 Milliseconds*, Seconds*, std::string*, QueueFull*, ShareStrategy*,
-                 ReplicationMode*, FailoverPolicy*, std::vector<ListenerConfig>*,
-                 std::vector<AckRule>*, std::vector<QueueFullRule>*, std::vector<ExpiryRule>*,
-                 std::vector<TrustRule>*, std::vector<std::string>*>;
+                 Milliseconds*, Seconds*, std::string*, ShareStrategy*, ReplicationMode*,
+                 FailoverPolicy*, std::vector<ListenerConfig>*, std::vector<AckRule>*,
+                 QueueFullConfig*, std::vector<ExpiryRule>*, std::vector<TrustRule>*,
+                 std::vector<std::string>*>;
 
 // The allowed values of an option. A string option without `words` accepts any MQTT UTF-8 text.
 struct ConfigRange {
@@ -57,7 +57,7 @@ struct ConfigOption {
 // Returns all options in the order of the sample file.
 std::span<const ConfigOption> config_options();
 
-// Returns the option with this key, or null.
+// Returns the option that has this key or used to have it, or null.
 const ConfigOption* find_option(std::string_view key);
 // Returns the key that the user probably meant, or an empty text if none is similar.
 std::string_view nearest_key(std::string_view wrong);
@@ -70,7 +70,9 @@ Result<void> set_value(Config& config, const ConfigOption& option, std::string_v
 // ambiguous_zero_error().
 bool is_ambiguous_zero(const ConfigOption& option, std::string_view value);
 std::string ambiguous_zero_error(std::string_view key);
-void clear_value(Config& config, const ConfigOption& option);  // Restores the default.
+// Restores the default. QueueFullConfig::usual stays, so that a new list of rules cannot turn
+// `reject` into a policy that drops messages.
+void clear_value(Config& config, const ConfigOption& option);
 bool is_repeatable(const ConfigOption& option);
 // Returns whether the values are rules of several words, such as "block topic a/#".
 bool takes_rules(const ConfigOption& option);

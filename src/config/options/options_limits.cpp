@@ -1,5 +1,4 @@
 #include "config/options/options_rows.hpp"
-#include "config/queue_full_rule.hpp"
 
 #include <array>
 
@@ -117,18 +116,16 @@ constexpr ConfigOption kLimitOptions[] = {
      size(kKilo, kKilo* kGiga), kLive,
      "The maximum total size of the messages queued for one bridge or database sink. Beyond that, "
      "the oldest messages are dropped."},
-    {"limits.queue_full", [](Config& c) -> ConfigField { return &c.limits.queue_full; },
-     words(kQueueFullNames), kLive,
+    {"queue_full", [](Config& c) -> ConfigField { return &c.queue_full; }, any(), kLive,
      "The policy for a message whose subscriber has a full queue. Expired messages are always "
      "removed first. drop_oldest drops the oldest messages in that queue, and drop_newest drops "
      "the new message for that subscriber. With either, the publisher gets its acknowledgement, "
      "all other subscribers get the message, and 'tandemqctl drops' shows the loss. reject "
      "delivers the message to nobody and sends reason code 0x97 to the publisher; an MQTT 3 "
      "publisher waits, as with block. block withholds the acknowledgement until the queue has "
-     "room. With reject or block, one full queue stops everyone who publishes to its topics."},
-    {"queue_full", [](Config& c) -> ConfigField { return &c.queue_full_rules; }, any(), kLive,
-     "Overrides limits.queue_full for some topics: 'POLICY topic FILTER'. Repeat the key for more "
-     "rules; the first matching filter applies. Example: 'block topic orders/#'."},
+     "room. With reject or block, one full queue stops everyone who publishes to its topics. "
+     "To choose another policy for some topics, repeat the key with a rule such as 'block topic "
+     "orders/#'. The first matching filter applies."},
     {"limits.block_timeout_ms", [](Config& c) -> ConfigField { return &c.limits.block_timeout; },
      number(1, 3'600'000), kLive,
      "How long a publisher may wait for a full queue before it is disconnected, in milliseconds."},

@@ -95,7 +95,7 @@ std::map<std::string, std::string, std::less<>> mosquitto_default_settings(
   std::map<std::string, std::string, std::less<>> settings = {
       {"limits.max_inflight", "20"},
       {"limits.max_packet_size", given.is_2_1 ? "2000000" : "268435456"},
-      {"limits.queue_full", "drop_newest"},
+      {"queue_full", "drop_newest"},
       // persistent_client_expiration becomes limits.max_session_expiry_s, which covers MQTT 3 too.
       {"limits.session_expiry_v3_s", "0"},
       {"mqtt.allow_control_characters", "false"},

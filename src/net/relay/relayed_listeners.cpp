@@ -4,6 +4,7 @@
 #include "base/text.hpp"
 #include "config/host_port.hpp"
 #include "config/listeners/listener_url.hpp"
+#include "config/old_settings.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -23,7 +24,8 @@ bool is_relayed(const ListenerConfig& listener, const Config& config) {
 
 // Works on the URL, so that a parameter that is added later is compared too.
 std::string relay_rules_of(const ListenerConfig& listener) {
-  std::string_view query = listener.url;
+  const std::string url = with_old_names({"listener", listener.url, {}}).value;
+  std::string_view query = url;
   take_until(query, '?');
   std::vector<std::string_view> parameters;
   while (!query.empty()) {

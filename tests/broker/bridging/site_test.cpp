@@ -135,7 +135,7 @@ TEST_CASE("what a device says of its messages suppresses none of others") {
 
 TEST_CASE("a message that had no room is taken when it comes by the other path") {
   Config config = quiet();
-  config.limits.queue_full = QueueFull::reject;
+  config.queue_full.usual = QueueFull::reject;
   config.limits.max_queued_messages = 1;
   Lab lab(config);
   lab.join(v5("reader", 1'000)).subscribe("t", 1);
@@ -188,7 +188,7 @@ TEST_CASE("packet ids of a session that the other site has lost are free for the
 TEST_CASE("a message of a bridge that waits for room is not mistaken for a ring") {
   Config config = quiet();
   config.limits.max_queued_messages = 1;
-  config.limits.queue_full = QueueFull::block;
+  config.queue_full.usual = QueueFull::block;
   Lab lab(config);
   Client& away = lab.join(v5("reader", 1'000));
   away.subscribe("t", 1);

@@ -147,7 +147,7 @@ TEST_CASE("a full queue drops and counts client events, and keeps nobody from co
   for (const QueueFull policy : {QueueFull::drop_oldest, QueueFull::reject, QueueFull::block}) {
     Config config = with_client_events();
     config.limits.max_queued_messages = 2;
-    config.limits.queue_full = policy;
+    config.queue_full.usual = policy;
     Lab lab(config);
     PresenceChecker checker(lab);
     checker.client->lose();

@@ -12,7 +12,7 @@ namespace {
 Config full_at(std::uint32_t count, QueueFull policy) {
   Config config = quiet();
   config.limits.max_queued_messages = count;
-  config.limits.queue_full = policy;
+  config.queue_full.usual = policy;
   return config;
 }
 
@@ -56,7 +56,7 @@ TEST_CASE("by default a full queue of a client that is away costs only that clie
 
 TEST_CASE("the topic says what becomes of its messages in a full queue; a reload changes it") {
   Config config = full_at(1, QueueFull::drop_oldest);
-  config.queue_full_rules = {{QueueFull::reject, "t"}, {QueueFull::drop_newest, "#"}};
+  config.queue_full.rules = {{QueueFull::reject, "t"}, {QueueFull::drop_newest, "#"}};
   Lab lab(config);
   Client& receiver = lab.join(v5("s", 1'000));
   receiver.subscribe("#", 1);
@@ -66,7 +66,7 @@ TEST_CASE("the topic says what becomes of its messages in a full queue; a reload
   CHECK(publisher.publish("t", "2", 1) == ReasonCode::quota_exceeded);
   CHECK(publisher.publish("a", "3", 1) == ReasonCode::success);
   CHECK(lab.state().find_session("s")->outgoing[0].message()->payload == "1");
-  config.queue_full_rules.clear();
+  config.queue_full.rules.clear();
   lab.batch([&] {
     lab.primary().broker().reload(config, lab.context().policy.access, lab.now,
                                   lab.primary().effects());

@@ -344,7 +344,7 @@ TEST_CASE("an operator can purge and delete what is on disk, also while it is be
 TEST_CASE("a full queue makes room of what is on disk like of any other") {
   Config config = tiny();
   config.limits.max_queued_messages = 5;
-  config.limits.queue_full = QueueFull::drop_oldest;
+  config.queue_full.usual = QueueFull::drop_oldest;
   Lab lab(config);
   leave_queue(lab, 5, 1);
   Client& publisher = lab.join(v5("p2"));
@@ -357,7 +357,7 @@ TEST_CASE("a full queue makes room of what is on disk like of any other") {
 TEST_CASE("what has expired on disk makes room in a full queue") {
   Config config = tiny();
   config.limits.max_queued_messages = 1;
-  config.limits.queue_full = QueueFull::reject;
+  config.queue_full.usual = QueueFull::reject;
   Lab lab(config);
   Client& client = lab.join(v5("c", 100'000));
   client.subscribe("t", 1);

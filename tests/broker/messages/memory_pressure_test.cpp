@@ -108,7 +108,7 @@ TEST_CASE("when memory is short, who publishes most is not read from, until ther
 TEST_CASE("a publisher that is held for memory and has much parked is read from after both") {
   Config config = quiet();
   config.limits.max_queued_messages = 1;
-  config.limits.queue_full = QueueFull::block;
+  config.queue_full.usual = QueueFull::block;
   Lab lab(config);
   Client& receiver = lab.join(v5("r", 1'000));
   receiver.subscribe("t", 1);

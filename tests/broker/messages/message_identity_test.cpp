@@ -83,7 +83,7 @@ TEST_CASE("with its identity a message is never larger than the client takes") {
 
 TEST_CASE("the full queue of a sink stops no publisher") {
   Config config = quiet();
-  config.limits.queue_full = QueueFull::reject;
+  config.queue_full.usual = QueueFull::reject;
   config.limits.max_queued_messages = 1;
   config.limits.bridge_queued_messages = 3;
   Lab lab(config);

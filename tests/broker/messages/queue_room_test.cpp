@@ -12,7 +12,7 @@ namespace {
 Config full_at(std::uint32_t count, QueueFull policy = QueueFull::drop_oldest) {
   Config config = quiet();
   config.limits.max_queued_messages = count;
-  config.limits.queue_full = policy;
+  config.queue_full.usual = policy;
   return config;
 }
 

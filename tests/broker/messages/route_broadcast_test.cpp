@@ -62,7 +62,7 @@ BroadcastResult play_broadcasts(unsigned seed, bool in_pages) {
   std::mt19937 random(seed);
   Config config = quiet();
   config.limits.max_queued_messages = 3;
-  config.limits.queue_full = static_cast<QueueFull>(seed % 4);
+  config.queue_full.usual = static_cast<QueueFull>(seed % 4);
   config.mqtt.queue_qos0 = random() % 2 == 0;
   const auto rules = Acl::parse("topic deny all/secret\ntopic readwrite #\n");
   Lab lab(config, {Anonymous::everywhere,
@@ -167,7 +167,7 @@ TEST_CASE("a broadcast does not begin if its publisher has been closed in the sa
 TEST_CASE("a publisher whose broadcast is refused again and again still times out") {
   Config config = quiet();
   config.limits.max_queued_messages = 1;
-  config.limits.queue_full = QueueFull::block;
+  config.queue_full.usual = QueueFull::block;
   Lab lab(config);
   leave_two_receivers(lab);
   Client& publisher = lab.join(v5("p"));

@@ -158,7 +158,7 @@ TEST_CASE("a member that hangs is passed over for one that takes messages at onc
   config.limits.max_inflight = 2;
   config.limits.max_queued_messages = 2;
   for (const QueueFull policy : {QueueFull::drop_oldest, QueueFull::reject}) {
-    config.limits.queue_full = policy;
+    config.queue_full.usual = policy;
     Lab lab(config);
     Client& hangs = member(lab, "a", 100);
     Client& works = member(lab, "b", 100);
@@ -176,7 +176,7 @@ TEST_CASE("a member that hangs is passed over for one that takes messages at onc
 TEST_CASE("a message for a group is refused only when no member has room") {
   Config config = quiet();
   config.limits.max_queued_messages = 2;
-  config.limits.queue_full = QueueFull::reject;
+  config.queue_full.usual = QueueFull::reject;
   Lab lab(config);
   for (const char* name : {"a", "b"}) member(lab, name, 100).lose();
   Client& publisher = lab.join(v5("p"));

@@ -163,7 +163,7 @@ TEST_CASE("a stored message below $sink/ that is no position is not announced, a
 
 TEST_CASE("after 0x97 no message of a sink overtakes the refused one, until it sends a position") {
   Config config = quiet();
-  config.limits.queue_full = QueueFull::reject;
+  config.queue_full.usual = QueueFull::reject;
   config.limits.max_queued_messages = 1;
   Lab lab(config);
   Client& away = lab.join(v5("away", 100));

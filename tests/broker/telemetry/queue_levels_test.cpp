@@ -85,7 +85,7 @@ TEST_CASE("the sentence names the session, how full it is, since when, and when 
       describe_queue(inspect_queue(lab.context(), session, lab.now), show) ==
       "the queue of 'meter' is 50 % full (5 messages, 10 bytes); the client has been offline since "
       "1700000000; it grows by 1800 messages an hour and is full in about 10 seconds; a full queue "
-      "loses its oldest messages (limits.queue_full = drop_oldest)");
+      "loses its oldest messages (queue_full = drop_oldest)");
 }
 
 TEST_CASE("the fullest queues come first, and a session that ends is forgotten") {

@@ -96,7 +96,7 @@ TEST_CASE("what is no listener URL is refused with the URL and the reason") {
       {"mqtt://localhost:1883?tls=1", "'tls' is not a parameter, expected ack"},
       {"mqtt://localhost:1883?", "'' is not a parameter"},
       {"mqtt://localhost:1883?ack", "ack: '' is not a level"},
-      {"mqtt://localhost:1883?ack=flushed", "ack: 'flushed' is not a level"},
+      {"mqtt://localhost:1883?ack=async", "ack: 'async' is not a level"},
       {"mqtt://localhost:1883?ack=local&ack=local", "is given twice"},
       {"mqtt://localhost:1883/mqtt", "no /path"},
       {"mqtt://localhost?cert=c", "'cert' is a parameter of mqtts:// and wss://"},
@@ -203,7 +203,7 @@ TEST_CASE("a host longer than any name is refused") {
 }  // namespace tandemq
 
 TEST_CASE("what is about the clients of one listener stands behind its address") {
-  const auto listener = tandemq::parse_listener_url("mqtt://[::1]:1884/?ack=standby_flushed");
+  const auto listener = tandemq::parse_listener_url("mqtt://[::1]:1884/?ack=flushed");
   REQUIRE(listener.has_value());
   CHECK(listener->host == "::1");
   CHECK(listener->port == 1884);

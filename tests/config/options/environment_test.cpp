@@ -61,7 +61,7 @@ TEST_CASE("the variable of a repeatable key replaces the list of the files") {
   CHECK(values_of(loaded.config, *find_option("listener")) ==
         Texts{"mqtt://[::1]:2", "mqtt://[::1]:3", "mqtt://[::1]:4"});
   CHECK(values_of(loaded.config, *find_option("queue_full")) ==
-        Texts{"block topic a/#", "reject topic b/#"});
+        Texts{"block topic a/#", "reject topic b/#", "drop_oldest"});
 }
 
 TEST_CASE("an empty variable is unset, and two quotes are an empty value") {
@@ -72,7 +72,7 @@ TEST_CASE("an empty variable is unset, and two quotes are an empty value") {
   CHECK(report_of(loaded.findings).empty());
   CHECK(loaded.config.node_id == "file");
   CHECK(loaded.config.admin_http.empty());
-  CHECK(loaded.config.queue_full_rules.empty());
+  CHECK(loaded.config.queue_full.rules.empty());
 }
 
 TEST_CASE("an error names the variable") {

@@ -37,7 +37,7 @@ TEST_CASE("the keys that are promised exist") {
                           "limits.max_inflight",
                           "limits.max_queued_messages",
                           "limits.max_queued_bytes",
-                          "limits.queue_full",
+                          "queue_full",
                           "limits.max_topic_alias",
                           "limits.max_keepalive_s",
                           "limits.max_session_expiry_s",
@@ -106,8 +106,8 @@ TEST_CASE("the bounds of a number are allowed and their neighbours are not") {
 TEST_CASE("a value of the wrong form is refused with key, value and what is allowed") {
   CHECK(complaint("mqtt.max_qos", "3") == "mqtt.max_qos = '3': expected a number from 0 to 2");
   CHECK(complaint("mqtt.queue_qos0", "yes") == "mqtt.queue_qos0 = 'yes': expected true or false");
-  CHECK(complaint("limits.queue_full", "drop") ==
-        "limits.queue_full = 'drop': expected one of reject, drop_oldest, drop_newest, block");
+  CHECK(complaint("queue_full", "drop") ==
+        "queue_full = 'drop': expected reject, drop_oldest, drop_newest or block");
   CHECK(complaint("log.level", "Info") ==
         "log.level = 'Info': expected one of trace, debug, info, warn, error");
   CHECK(complaint("limits.outbox_bytes", "1") ==
@@ -158,14 +158,14 @@ TEST_CASE("every duration and size takes units, and is written as if it had none
 
 TEST_CASE("words of an enum are in the order of its values") {
   Config config;
-  const ConfigOption& row = option("limits.queue_full");
+  const ConfigOption& row = option("queue_full");
   constexpr std::pair<const char*, QueueFull> kRows[] = {{"reject", QueueFull::reject},
                                                          {"drop_oldest", QueueFull::drop_oldest},
                                                          {"drop_newest", QueueFull::drop_newest},
                                                          {"block", QueueFull::block}};
   for (const auto& [word, value] : kRows) {
     CHECK(set_value(config, row, word).has_value());
-    CHECK(config.limits.queue_full == value);
+    CHECK(config.queue_full.usual == value);
     CHECK(value_of(config, row) == word);
   }
   const ConfigOption& mode = option("replication.mode");

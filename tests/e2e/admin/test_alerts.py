@@ -133,7 +133,7 @@ def test_a_switchover_is_silent_and_what_goes_wrong_is_not(pair, tmp_path):
 def test_the_tiles_of_the_board_are_true_in_each_state_of_the_pair(pair, daemon, tmp_path):
     ports = {"a": free_port(), "b": free_port()}
     token = write_secret(tmp_path / "token")
-    one = pair("--limits.max_queued_messages=10", "--limits.queue_full=drop_newest",
+    one = pair("--limits.max_queued_messages=10", "--queue_full=drop_newest",
                f"--admin.http_token_file={token}", policy="heartbeat",
                own=lambda name: [f"--admin.http=127.0.0.1:{ports[name]}"])
     one.await_sync()

@@ -295,7 +295,7 @@ def test_export_apply_history_and_rollback(plant, tmp_path):
     assert ctl.rows("config", "apply", exported, "--if-version=1", "--author=anna")[-1]["changed"]
     assert versions(plant.a)[-1]["author"] == "anna"
     assert plant.file(plant.b, "acl").read_text() == STRICT_RULES
-    assert value(plant.a, "queue_full") == "block topic orders/#"
+    assert value(plant.a, "queue_full") == "block topic orders/#, drop_oldest"
 
     for name, text, words in (("settings.conf", "vip.command = /bin/true\n", "not a shared setting"),
                               ("acl", "topic maybe\x01\nnonsense\n", "line"),
@@ -306,7 +306,7 @@ def test_export_apply_history_and_rollback(plant, tmp_path):
         assert words in ctl.refused("config", "apply", wrong)
     assert "There is no version 9" in ctl.refused("config", "rollback", "9")
     assert "version 3 is in effect" in ctl.text("config", "rollback", "1")
-    assert may_publish(plant.a, "carl", "hall/1") and value(plant.a, "queue_full") == ""
+    assert may_publish(plant.a, "carl", "hall/1") and value(plant.a, "queue_full") == "drop_oldest"
 
 
 @pytest.mark.parametrize("flags", [(), ("--secrets",)])

@@ -86,13 +86,13 @@ def test_a_start_holds_back_a_harmful_edit_and_so_does_a_new_policy(daemon, tmp_
     broker = daemon(configured(tmp_path / "conf"))
     ctl = ctl_of(broker)
     fill(broker)
-    ctl.text("config", "set", "limits.queue_full", "reject")
+    ctl.text("config", "set", "queue_full", "reject")
     configured(tmp_path / "conf", f"{QUEUE_LIMIT} = 10\n")
     broker.restart()
     broker.await_text("20 queued messages")
     assert value_of(broker, QUEUE_LIMIT) == "100000"
     ctl.text("config", "reload", "--force")
-    force(ctl, "20 queued messages", "config", "unset", "limits.queue_full")
+    force(ctl, "20 queued messages", "config", "unset", "queue_full")
 
 
 def test_the_queue_of_a_bridge_counts_too(daemon):

@@ -88,11 +88,11 @@ def test_check_config_accepts_the_sample_and_says_so(tmp_path):
 @pytest.mark.once
 def test_check_config_names_all_that_is_wrong(tmp_path):
     path = tmp_path / "tandemq.conf"
-    path.write_text("limits.max_inflight = 0\nno.such.key = 1\nlimits.queue_full = explode\n"
+    path.write_text("limits.max_inflight = 0\nno.such.key = 1\nqueue_full = explode\n"
                     f"auth.acl_file = {tmp_path / 'missing'}\nlistener = http://127.0.0.1:1\n")
     done = run_daemon(f"--config={path}", *CHECK_CONFIG)
     assert done.returncode == 1 and done.stdout == ""
-    for words in ("limits.max_inflight", "no.such.key", "limits.queue_full", "missing", "http"):
+    for words in ("limits.max_inflight", "no.such.key", "queue_full", "missing", "http"):
         assert words in done.stderr, done.stderr
 
 

@@ -100,7 +100,7 @@ def test_a_lost_session_is_reported(daemon, edge, tmp_path):
 
 def test_qos_2_stays_in_order_when_the_hub_has_a_full_queue(daemon, tmp_path):
     """The reader frees room after the first refusal, while the rest of the window is on the line."""
-    count, hub = 30, daemon("--limits.queue_full=reject", "--limits.max_queued_messages=5")
+    count, hub = 30, daemon("--queue_full=reject", "--limits.max_queued_messages=5")
     with contextlib.closing(PeerProxy()) as proxy:
         port, to_hub = proxy.between([hub.port, hub.port])[0], proxy.to["b"]
         one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', port, 't out 2')}")

@@ -78,7 +78,7 @@ def test_nothing_is_lost_when_either_side_dies(pair, tmp_path):
 def test_a_backlog_for_an_unreachable_site_stops_no_client(daemon, tmp_path):
     port = free_port()
     file = write_bridge(tmp_path / "b.conf", port, "a out 1")
-    one = daemon(f"--bridge.file={file}", "--limits.queue_full=block",
+    one = daemon(f"--bridge.file={file}", "--queue_full=block",
                  "--limits.bridge_queued_messages=100")
     wait_until(lambda: "cannot be reached" in bridge_of(one).get("reason", ""), "the reason", one.text)
     with one.connected(V5) as client:

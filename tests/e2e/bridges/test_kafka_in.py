@@ -150,7 +150,7 @@ def test_records_wait_for_room_in_a_full_queue_and_keep_their_order(kafka, kafka
     orders = kafka.topic("orders")
     kafka.produce(orders, [(b"%d" % (number % 3), b"%d" % number) for number in range(50)])
     site = kafka_site(f"in = {orders} orders/{{key}}", EARLIEST, start=False, options=[
-        f"--limits.queue_full={policy}", "--limits.max_queued_messages=20"])
+        f"--queue_full={policy}", "--limits.max_queued_messages=20"])
     session = {"client_id": "slow", "clean": False, "props": {"session_expiry": 3600}}
     with site.reader("orders/#", **session) as reader:
         reader.disconnect()

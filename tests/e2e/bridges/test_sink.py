@@ -361,7 +361,7 @@ def test_a_database_without_unicode_stops_at_no_character(daemon, postgres, sink
 
 
 def test_messages_wait_while_the_database_is_away(daemon, postgres, sink):
-    one = daemon("--limits.queue_full=reject", "--limits.max_queued_messages=10")
+    one = daemon("--queue_full=reject", "--limits.max_queued_messages=10")
     program = sink(one)
     wait_until(lambda: subscribed(one), "the subscription")
     postgres.kill()

@@ -102,7 +102,7 @@ def away(one, version, topic, name):
 
 def filled(daemon, version, policy, *more):
     """A session that is away with room for three messages, and a publisher."""
-    one, topic = daemon("--limits.max_queued_messages=3", f"--limits.queue_full={policy}",
+    one, topic = daemon("--limits.max_queued_messages=3", f"--queue_full={policy}",
                         *more), unique("full")
     return one, topic, away(one, version, topic, unique("away")), one.connected(version)
 
@@ -210,7 +210,7 @@ def test_full_drop_newest(daemon, version):
 
 @rule("limits.max_queued_bytes bounds a queue, too")
 def test_full_bytes(daemon, version):
-    one, topic = daemon("--limits.max_queued_bytes=10K", "--limits.queue_full=drop_oldest"), "t"
+    one, topic = daemon("--limits.max_queued_bytes=10K", "--queue_full=drop_oldest"), "t"
     back, sender = away(one, version, topic, "away"), one.connected(version)
     for n in range(20):
         sender.publish(topic, b"%04d" % n + b"x" * 996, 1, n + 1)

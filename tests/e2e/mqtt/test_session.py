@@ -209,7 +209,7 @@ def test_expiry_large(broker, version, seconds):
 @rule("queue_full = reject: a message that was acknowledged with success is never lost")
 def test_full_queue(daemon, version):
     one, topic, name = daemon("--limits.max_queued_messages=5",
-                              "--limits.queue_full=reject"), "full", "full"
+                              "--queue_full=reject"), "full", "full"
     with resume(one, version, name, present=False) as client:
         client.subscribe((topic, 1))
         client.disconnect()

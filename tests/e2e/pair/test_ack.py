@@ -10,8 +10,8 @@ from support.ctl import Ctl
 from support.logins import scram_line
 from support.ports import free_port
 
-RULES = ("--ack=memory topic m/#", "--ack=local topic l/#", "--ack=standby_flushed topic f/#",
-         "--ack=standby topic s/#")
+RULES = ("--ack=memory topic m/#", "--ack=local topic l/#", "--ack=flushed topic f/#",
+         "--ack=written topic s/#")
 
 
 def publish(client, topic, packet_id=1, qos=1):
@@ -74,7 +74,7 @@ def test_one_listener_and_one_user_ask_for_something_else(daemon, tmp_path):
     passwords, rights = tmp_path / "passwords", tmp_path / "acl"
     passwords.write_text(profile.PASSWORDS + scram_line("meter", "meter-password"))
     rights.write_text(profile.RULES + "user meter\ntopic write t\n")
-    rule = "standby_flushed user meter"
+    rule = "flushed user meter"
     one = daemon(f"--listener=mqtt://127.0.0.1:{port}?ack=memory", f"--ack={rule}",
                  f"--auth.password_file={passwords}", f"--auth.acl_file={rights}")
     ctl = Ctl(one.directory / "admin.sock")
@@ -85,15 +85,15 @@ def test_one_listener_and_one_user_ask_for_something_else(daemon, tmp_path):
         shown = [ctl.record("clients", "show", client.client_id)["ack"]
                  for client in (fast, meter, usual)]
         assert shown == [{"level": "memory", "by": "listener"},
-                         {"level": "standby_flushed", "by": "user"},
-                         {"level": "standby", "by": "node"}]
+                         {"level": "flushed", "by": "user"},
+                         {"level": "written", "by": "node"}]
         for client in (fast, meter, usual):
             client.publish("t", b"x", qos=1, retain=True)
     status = ctl.record("status")
     assert status["ack"] == {
-        "level": "standby",
+        "level": "written",
         "rules": [f"memory listener mqtt://127.0.0.1:{port}?ack=memory", rule]}
-    assert status["acknowledged"] == {"memory": 1, "standby": 1, "standby_flushed": 1}
+    assert status["acknowledged"] == {"memory": 1, "written": 1, "flushed": 1}
     text = ctl.text("status", "--all")
     assert f"memory listener mqtt://127.0.0.1:{port}?ack=memory; {rule}" in text, text
 
@@ -109,5 +109,5 @@ def test_a_rule_changes_without_a_restart(daemon, tmp_path):
         assert "telemetry/1" not in ctl.text("config", "reload")
         client.publish("telemetry/1", b"y", qos=1, retain=True)
     status = ctl.record("status")
-    assert status["acknowledged"] == {"memory": 1, "standby": 1}
+    assert status["acknowledged"] == {"memory": 1, "written": 1}
     assert status["ack"]["rules"] == []

@@ -129,7 +129,7 @@ def test_switchovers_during_broadcasts_lose_and_double_nothing(pair):
 
 
 def test_an_operator_learns_that_a_full_queue_has_refused_a_broadcast(pair):
-    one = start_fleet(pair, "--limits.max_queued_messages=1", "--limits.queue_full=reject")
+    one = start_fleet(pair, "--limits.max_queued_messages=1", "--queue_full=reject")
     words = ("publish", TOPIC, "x", "--qos=1")
     assert "matching subscribers" in ctl_of(one.primary).text(*words)
     assert "nothing was published" in ctl_of(one.primary).refused(*words)

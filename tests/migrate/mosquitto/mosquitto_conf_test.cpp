@@ -60,7 +60,7 @@ TEST_CASE("a file as a distribution ships it is translated whole") {
   CHECK(conf.lines == Lines{"listener = mqtt://127.0.0.1:1884?auth.anonymous=true",
                             "auth.password_file = /etc/mosquitto/passwd",
                             "limits.max_packet_size = 268435456", "limits.max_inflight = 20",
-                            "limits.queue_full = drop_newest", "limits.session_expiry_v3_s = 0",
+                            "queue_full = drop_newest", "limits.session_expiry_v3_s = 0",
                             "mqtt.allow_control_characters = false",
                             "mqtt.check_payload_format = false"});
   CHECK(conf.database == "/var/lib/mosquitto/mosquitto.db");
