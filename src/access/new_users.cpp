@@ -98,8 +98,7 @@ Result<ImportedUsers> import_users(std::string_view text, bool is_preview,
   for (const auto& entry : users) {
     Result<std::string> line = fmt::format("{}:{}", entry.first, entry.second);
     if (has_plain_password(entry))
-      line = unchanged_user_line(is_preview ? std::string_view() : current, entry.first,
-                                 entry.second, PasswordKind::argon2id);
+      line = unchanged_user_line(current, entry.first, entry.second, PasswordKind::argon2id);
     if (line->empty()) line = hash(entry.first, entry.second, new_salt(random));
     if (!line) return tl::unexpected(std::move(line.error()));
     imported.lines.emplace(entry.first, std::move(*line));

@@ -46,7 +46,7 @@ struct ImportedUsers {
 };
 // Reads a text with NAME:HASH or NAME:PASSWORD on each line, and hashes the plain passwords. With
 // `is_preview` it uses a fast hash, so the lines must not be stored. The error quotes no line.
-// Otherwise, unchanged passwords keep their lines from `current`, as with hash_user().
+// Unchanged passwords keep their lines from `current`, as with hash_user().
 Result<ImportedUsers> import_users(std::string_view text, bool is_preview,
                                    const RandomBytes& random, std::string_view current = {});
 

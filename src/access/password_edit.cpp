@@ -84,6 +84,8 @@ Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
   const UserLines lines{{std::string(user), std::string(line)}};
   const std::vector<std::string_view> old = lines_of_users(file, lines);
   if (old.empty() && line.empty()) return failure("'{}' is not in the password file.", user);
+  if (!old.empty() && trim(old.front()) == line)
+    return PasswordEdit{std::string(file), "unchanged"};
   const char* const done = old.empty() ? "added" : line.empty() ? "deleted" : "replaced";
   return PasswordEdit{replace_lines(file, old, lines), done};
 }

@@ -26,7 +26,7 @@ void keep_matching_users(std::vector<PasswordUser>& users, std::string_view sear
 
 struct PasswordEdit {
   std::string file;
-  std::string_view done;  // "added", "replaced" or "deleted".
+  std::string_view done;  // "added", "replaced", "unchanged" or "deleted".
 };
 
 // Adds or replaces the user's line, or deletes it if `line` is empty. `line` comes from

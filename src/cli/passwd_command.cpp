@@ -105,12 +105,12 @@ Result<UserFileEdit> edit_users_in_text(const std::string& text, std::string_vie
   const RandomBytes random = [entropy = Entropy()]() mutable { return entropy.take(); };
   if (command == "passwd set")
     return hash_user(text_of(arguments, "user"), get_payload(arguments, "password").value_or(""),
-                     text_of(arguments, "kind") == "scram", random)
+                     text_of(arguments, "kind") == "scram", random, text)
         .and_then([&](const HashedUser& one) { return edit_one_in_text(text, arguments, one); });
   UserLines lines;
   std::vector<Json> rows;
   if (command == "passwd import") {
-    auto imported = import_users(get_payload(arguments, "text").value_or(""), false, random);
+    auto imported = import_users(get_payload(arguments, "text").value_or(""), false, random, text);
     if (!imported) return tl::unexpected(std::move(imported.error()));
     lines = std::move(imported->lines);
     rows.push_back({{"change", imported->summary}});
@@ -150,6 +150,12 @@ Result<std::vector<Json>> run_on_file(std::string_view command, const Json& argu
   if (const auto users = password_users(*text); !users) return tl::unexpected(users.error());
   auto edit = edit_users_in_text(*text, command, arguments);
   if (!edit) return tl::unexpected(std::move(edit.error()));
+  const bool is_changed = edit->text != *text;
+  if (command == "passwd import") {
+    if (!is_changed) edit->rows.push_back(Json{{"change", "unchanged: the file has these users"}});
+    edit->rows.back()["changed"] = is_changed;
+  }
+  if (!is_changed) return std::move(edit->rows);
   return replace_broker_file(path, edit->text, path).map([&] { return std::move(edit->rows); });
 }
 

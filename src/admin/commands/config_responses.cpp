@@ -10,7 +10,7 @@ config set, config unset, config rollback, tls set, passwd import: Change
 passwd set, passwd delete:
   ...Change
   user?: text In the last row: the user name.
-  done?: (added|replaced|deleted) In the last row: what happens to the user.
+  done?: (added|replaced|unchanged|deleted) In the last row: what happens to the user.
   kind?: text In the last row: the type of the new hash.
 
 passwd generate: object | Change

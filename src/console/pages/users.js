@@ -38,7 +38,7 @@ function showPasswords(rows, text) {
 function savePassword({ item, user, method, password, again, isNew }, options) {
   if (method === 'generate') return save('passwd generate', { item, user: [user], replace: !isNew }, options);
   if (password !== again) throw new Error('The two passwords differ.');
-  const extra = (rows) => isNew && rows.at(-1).done === 'replaced' && html`
+  const extra = (rows) => isNew && rows.at(-1).done !== 'added' && html`
     <${Notice} tone="warn">This user exists already. Saving replaces its password.<//>`;
   return save('passwd set', { item, user, password, kind: method }, { ...options, extra });
 }

@@ -117,3 +117,26 @@ def test_thousands_of_devices_get_their_passwords_in_one_version(pair):
     assert [row["user"] for row in rows] == names
     assert len(ctl.rows("config", "history")) == versions + 1
     assert lets_in(nodes.primary, **rows[-1]) and lets_in(nodes.primary, *wire.LOGIN)
+
+
+@pytest.mark.once
+@pytest.mark.parametrize("words, text, outcome", [
+    (("set", "anna"), "secret", ("done", "unchanged")),
+    (("set", "anna", "--kind=scram"), "secret", ("done", "unchanged")),
+    (("import", "-", "--replace"), "anna:secret", ("changed", False))])
+def test_a_repeated_command_changes_nothing_and_says_so(daemon, users, words, text, outcome):
+    passwd, path = users
+    assert outcome not in passwd(*words, password=text)[-1].items()
+    before = path.read_text(), path.stat().st_ino
+    assert outcome in passwd(*words, password=text)[-1].items()
+    assert (path.read_text(), path.stat().st_ino) == before
+
+    ctl = ctl_of(daemon(f"--auth.password_file={path}"))
+
+    def last_row(given, *options):
+        printed = ctl.text("--json", "passwd", *words, *options, input=given.encode())
+        return json.loads(printed.splitlines()[-1]).items()
+
+    assert outcome in last_row(text, "--dry-run") and outcome in last_row(text)
+    assert path.read_text() == before[0]
+    assert outcome not in last_row(text + "2")
