@@ -11,6 +11,7 @@
 #include "cli/output.hpp"
 #include "os/platform_detection.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <string>
 #include <utility>
@@ -39,6 +40,9 @@ int complete(const std::vector<std::string>& words) {
 
 int run(const std::vector<std::string>& words) {
   if (words.size() > 1 && words[0] == "completion" && words[1] == "--") return complete(words);
+  // This comes before parsing, so that a mistake in the command line is reported in JSON too.
+  if (std::count(words.begin(), std::find(words.begin(), words.end(), "--"), "--json") > 0)
+    use_json_for_errors();
   Result<Request> request = parse_request(words);
   if (!request) return print_usage_error(request.error().text);
   if (request->action == Request::Action::help) return help(*request);

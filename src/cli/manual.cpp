@@ -69,7 +69,7 @@ constexpr std::string_view kManHead =
     ".TP\n.BI \\-\\-socket= PATH\n"
     "The admin socket: admin.socket in the configuration of the broker.\n"
     ".TP\n.B \\-\\-json\n"
-    "Print JSON.\n"
+    "Print JSON. An error is an object with the key error, on the standard error.\n"
     ".TP\n.B \\-\\-help\n"
     "List the groups of commands. After a group or a command, describe that.\n"
     ".TP\n.B \\-\\-version\n"

@@ -7,6 +7,22 @@
 #include <iostream>
 
 namespace tandemq {
+namespace {
+
+bool reports_in_json = false;
+
+void write_to_stderr(const char* json_key, std::string_view prefix, const std::string& text) {
+  if (reports_in_json)
+    std::cerr << sanitize_json(json_text(Json{{json_key, text}})) << "\n";
+  else
+    std::cerr << prefix << sanitize_lines(text) << "\n";
+}
+
+}  // namespace
+
+void use_json_for_errors() {
+  reports_in_json = true;
+}
 
 void print_text(std::string_view text) {
   std::cout << text << std::flush;
@@ -17,11 +33,11 @@ void print_line(const std::string& text) {
 }
 
 void print_note(const std::string& text) {
-  std::cerr << sanitize_lines(text) << "\n";
+  write_to_stderr("note", "", text);
 }
 
 int print_error(const std::string& text) {
-  print_note("tandemqctl: " + text);
+  write_to_stderr("error", "tandemqctl: ", text);
   return kExitFailure;
 }
 

@@ -20,6 +20,10 @@ inline constexpr int kExitUsage = 2;    // The command line is wrong, or no brok
 // Receives a description of each step of a long command.
 using OnProgress = std::function<void(const std::string&)>;
 
+// From now on, writes each error as {"error": TEXT} and each note as {"note": TEXT}, on one line.
+// Both stay on the standard error, because the standard output may carry a backup or an export.
+void use_json_for_errors();
+
 // Writes text to the standard output at once, without escaping it.
 void print_text(std::string_view text);
 // Writes a line to the standard output at once.
