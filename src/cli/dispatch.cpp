@@ -29,6 +29,7 @@
 #include "cli/terminal.hpp"
 #include "os/files.hpp"
 #include "os/moment.hpp"
+#include "topic/name.hpp"
 
 #include <chrono>
 #include <cstdlib>
@@ -106,6 +107,17 @@ int run_publish(const AdminClient& client, const Request& request) {
     if (input.bad()) return print_usage_error(fmt::format("'{}' cannot be read.", path));
   }
   return run_on_broker(client, request, arguments);
+}
+
+// Fails for a topic without a message, as `retained get` does. A wildcard may match nothing.
+int run_retained_delete(const AdminClient& client, const Request& request) {
+  const std::string filter = text_of(request.arguments, "filter");
+  if (has_wildcard(filter) || request.arguments.contains("dry_run"))
+    return run_on_broker(client, request, request.arguments);
+  const auto done = client.ask("retained delete", request.arguments);
+  if (done && done->value("deleted", 0) == 0)
+    return print_error(fmt::format("No message is retained under '{}'.", filter));
+  return print_record(request, done);
 }
 
 // Sends the content of the file, because the broker may be unable to read it.
@@ -283,6 +295,7 @@ constexpr CliCommand kCliCommands[] = {
     {"acl preview", run_with_rules},
     {"acl set", run_with_rules},
     {"publish", run_publish},
+    {"retained delete", run_retained_delete},
     {"store info", run_store<false>},
     {"store verify", run_store<true>},
     {"backup create", run_backup_create},

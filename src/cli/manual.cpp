@@ -77,7 +77,9 @@ constexpr std::string_view kManHead =
     ".SH COMMANDS\n";
 constexpr std::string_view kManTail =
     ".SH EXIT STATUS\n"
-    "0: success. 1: the command was refused, failed, found nothing, or found damaged data.\n"
+    "0: success, also if a list or a search is empty.\n"
+    "1: the command was refused or failed, the object that it names does not exist,\n"
+    "or it found damaged data.\n"
     "2: the command line is wrong, or no broker responds.\n"
     ".SH ENVIRONMENT\n"
     ".TP\n.B TANDEMQ_SOCKET\n"

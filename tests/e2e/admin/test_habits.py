@@ -16,3 +16,15 @@ def test_errors_are_json_with_the_same_text(daemon, tmp_path):
                               (ctl, 1, ["queue", "peek", "x"]), (stopped, 2, ["status"])):
         error = json.loads(tool.refused("--json", *words, code=code))["error"]
         assert tool.refused(*words, code=code) == f"tandemqctl: {error}\n"
+
+
+def test_a_missing_object_is_status_1_and_an_empty_search_is_status_0(daemon):
+    ctl = ctl_of(daemon())
+    for command in ("clients show", "clients kick", "sessions delete", "queue peek", "queue purge",
+                    "retained get", "retained delete", "bridge show", "bridge pause",
+                    "passwd delete", "admin delete", "config unset", "diverged show"):
+        assert "'absent'" in ctl.refused(*command.split(), "absent"), command
+    for command in ("clients list --user=absent", "subscriptions list --client=absent",
+                    "retained list absent", "retained delete absent/#", "explain absent",
+                    "passwd list --search=absent", "events --client=absent"):
+        ctl.text(*command.split())

@@ -47,8 +47,8 @@ def test_changes_are_recorded_once_and_outlive_both_machines(nodes):
     assert "4321" not in texts and "confidential" not in texts
     await_changes(nodes, before)
 
-    for node, loss in ((b, "1 message"), (a, "0 messages")):
-        ctl_of(node).text("retained", "delete", "valve")
+    for node, loss, status in ((b, "1 message", 0), (a, "0 messages", 1)):
+        assert ctl_of(node).run("retained", "delete", "valve").returncode == status
         nodes.until(lambda: f"which deleted {loss}." in str(changes(a)), "the number of messages")
 
     for lost in (b, a):
