@@ -3,6 +3,7 @@
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/platform.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "cli/config_command.hpp"
 #include "cli/config_pull.hpp"
@@ -27,6 +28,8 @@
 #include "cli/setup/witness_machine.hpp"
 #include "cli/status_screen.hpp"
 #include "cli/terminal.hpp"
+#include "config/options/options.hpp"
+#include "config/renames.hpp"
 #include "os/files.hpp"
 #include "os/moment.hpp"
 #include "topic/name.hpp"
@@ -207,6 +210,26 @@ int run_store(const AdminClient& client, const Request& request) {
   return report->findings.empty() ? kExitOk : kExitFailure;
 }
 
+// Prints only the value, so that a script can use it.
+int run_config_get(const AdminClient& client, const Request& request) {
+  const std::string key = text_of(request.arguments, "key");
+  const auto rows = client.ask_rows("config show");
+  if (!rows) return print_error(rows.error());
+  for (const Json& row : *rows) {
+    if (text_of(row, "key") != key) continue;
+    if (request.json) return print_record(request, row);
+    const bool is_list = row.contains("values") && !row.contains("hidden");
+    print_line(is_list ? join(row.value("values", std::vector<std::string>()), "\n")
+                       : text_of(row, "value"));
+    return kExitOk;
+  }
+  const Rename* const renamed = find_rename(NameKind::setting, key);
+  const std::string_view meant = renamed != nullptr ? renamed->new_name : nearest_key(key);
+  if (meant.empty() || meant == key)
+    return print_error(fmt::format("'config show' lists no setting '{}'.", key));
+  return print_error(fmt::format("There is no setting '{}'. Did you mean '{}'?", key, meant));
+}
+
 int run_config_history(const AdminClient& client, const Request& request) {
   const bool shows_changes = request.arguments.contains("version");
   if (request.arguments.contains("data_dir"))
@@ -310,6 +333,7 @@ constexpr CliCommand kCliCommands[] = {
     {"passwd delete", run_passwd},
     {"passwd import", run_passwd},
     {"passwd list", run_passwd},
+    {"config get", run_config_get},
     {"config export", run_config_export},
     {"config apply", run_config_apply},
     {"config history", run_config_history},

@@ -30,6 +30,15 @@ constexpr Command kConfigCommands[] = {
                  {"changed", "CHANGED"},
                  {"overrides", "OVERRIDES"}}},
 
+    {.name = "config get",
+     .group = Group::settings,
+     .description = "Prints the current value of one setting. A repeatable setting has one value "
+                    "on each line. With --json it prints the setting's row of 'config show'.",
+     .effect = Effect::reads_sensitive,
+     .place = Place::assisted,
+     .arguments = {kSettingKey},
+     .columns = {{"value", "value"}}},
+
     {.name = "config values",
      .group = Group::internal,
      .description = "Used by tandemqctl to read the values that 'config show' hides.",

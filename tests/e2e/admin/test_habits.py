@@ -28,3 +28,12 @@ def test_a_missing_object_is_status_1_and_an_empty_search_is_status_0(daemon):
                     "retained list absent", "retained delete absent/#", "explain absent",
                     "passwd list --search=absent", "events --client=absent"):
         ctl.text(*command.split())
+
+
+def test_config_get_prints_only_the_value(daemon):
+    broker = daemon("--limits.max_inflight=17")
+    ctl = ctl_of(broker)
+    assert ctl.text("config", "get", "limits.max_inflight") == "17\n"
+    assert ctl.record("config", "get", "limits.max_inflight")["value"] == "17"
+    assert ctl.text("config", "get", "listener") == f"mqtt://127.0.0.1:{broker.port}\n"
+    assert "'limits.max_inflight'?" in ctl.refused("config", "get", "limits.max_inflite")
