@@ -53,11 +53,20 @@ Instant wall_time() {
   return to_instant(std::chrono::system_clock::now());
 }
 
+// Prefers the system's broker to the user's own, unless its socket is missing or closed to the
+// user.
+std::string default_socket() {
+  if (::access(kDefaultSocket, W_OK) == 0) return kDefaultSocket;
+  const std::string directory = user_state_directory();
+  const std::string own = directory + kUserSocket;
+  return !directory.empty() && ::access(own.c_str(), W_OK) == 0 ? own : kDefaultSocket;
+}
+
 std::string socket_of(const Request& request) {
   if (!request.socket.empty()) return request.socket;
   const char* named = std::getenv("TANDEMQ_SOCKET");
   if (named != nullptr && *named != '\0') return named;
-  if (request.command->name != "tls issue") return kDefaultSocket;
+  if (request.command->name != "tls issue") return default_socket();
   // The renewal timer knows only the configuration file. The command itself reports its errors.
   const auto config =
       valid_config(load_config(request.arguments.value("config", std::string(kConfigFile)), {}));

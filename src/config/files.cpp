@@ -16,13 +16,29 @@
 #include <array>
 #include <cctype>
 #include <climits>
+#include <cstdlib>
 #include <filesystem>
 #include <string_view>
 #include <system_error>
 
+#include <pwd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace tandemq {
+
+std::string user_state_directory() {
+  if (::geteuid() == 0 || (in_container() && !is_missing(kConfigFile))) return {};
+  const passwd* const service = ::getpwnam(kBrokerUser);
+  if (service != nullptr && service->pw_uid == ::geteuid()) return {};
+  const char* const state = std::getenv("XDG_STATE_HOME");
+  if (state != nullptr && *state == '/') return std::string(state) + "/tandemq";
+  const char* const home = std::getenv("HOME");
+  if (home == nullptr || *home != '/') return {};
+  struct stat status = {};
+  if (::stat(home, &status) != 0 || status.st_uid != ::geteuid()) return {};
+  return std::string(home) + "/.local/state/tandemq";
+}
 
 std::string own_host_name() {
   std::array<char, HOST_NAME_MAX + 1> name{};

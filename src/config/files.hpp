@@ -18,6 +18,13 @@ namespace tandemq {
 inline constexpr const char* kConfigFile = "/etc/tandemq/tandemq.conf";
 inline constexpr const char* kBrokerUser = "tandemq";
 
+// Returns the directory for the data and the admin socket of a user's own broker:
+// $XDG_STATE_HOME/tandemq, or else ~/.local/state/tandemq (XDG Base Directory Specification).
+// Returns "" for root, for the user of the service, in tandemq's container image, and for a user
+// who does not own $HOME. The directory may not exist yet.
+std::string user_state_directory();
+inline constexpr const char* kUserSocket = "/admin.sock";  // Below user_state_directory().
+
 // Returns the host name of this machine or container, with its domain if it has one.
 std::string own_host_name();
 // Converts the host name up to its first dot to a valid node.id. A name that is too long loses its

@@ -12,6 +12,7 @@
 #include "config/options/environment.hpp"
 #include "config/options/sample_config.hpp"
 #include "config/service_url.hpp"
+#include "config/settings_file.hpp"
 #include "core/data.hpp"
 #include "daemon/daemon_config.hpp"
 #include "failover/external_command.hpp"
@@ -25,6 +26,9 @@
 #include <array>
 #include <string_view>
 #include <vector>
+
+#include <sys/stat.h>
+#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -176,6 +180,14 @@ void apply_switch(const Setting& used, Arguments& arguments) {
   arguments.action = row->action;
 }
 
+// Returns whether the directory is meant for this user. Its owner counts even if it cannot write,
+// because a read-only disk must give an error and not an empty broker.
+bool is_for_this_user(const std::string& directory) {
+  struct stat status = {};
+  return ::access(directory.c_str(), W_OK) == 0 ||
+         (::stat(directory.c_str(), &status) == 0 && status.st_uid == ::geteuid());
+}
+
 }  // namespace
 
 Result<Arguments> parse_arguments(int argc, const char* const* argv) {
@@ -207,6 +219,30 @@ void use_installed_config(Arguments& arguments, const std::string& installed,
   const bool has_own_data = sets_data_dir(arguments.command_line) || sets_data_dir(environment);
   if (arguments.config_path.empty() && !has_own_data && !is_missing(installed))
     arguments.config_path = installed;
+}
+
+Result<std::vector<std::string>> use_user_directory(Arguments& arguments) {
+  std::vector<std::string> added;
+  const bool uses_data = arguments.action == DaemonAction::run ||
+                         arguments.action == DaemonAction::repair ||
+                         arguments.action == DaemonAction::make_single;
+  if (!uses_data || arguments.config_path == kConfigFile) return added;
+  const std::string directory = user_state_directory();
+  if (directory.empty()) return added;
+  SettingList given = read_settings_file(arguments.config_path);
+  given.append(read_environment());
+  given.append(arguments.command_line);
+  const auto add_default = [&](const std::string& key, const std::string& path) {
+    if (std::ranges::count(given.settings, key, &Setting::key) > 0) return;
+    arguments.command_line.settings.push_back({key, path, "the default for this user"});
+    added.push_back(fmt::format("{} = {}", key, path));
+  };
+  const Config defaults{};
+  if (!is_for_this_user(defaults.data_dir)) add_default("data.dir", directory + "/data");
+  if (!is_for_this_user(parent_directory(defaults.admin_socket)))
+    add_default("admin.socket", directory + kUserSocket);
+  if (added.empty()) return added;
+  return make_private_directory(directory).map([&] { return added; });
 }
 
 std::optional<ActionOutput> run_action(const Arguments& arguments) {

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace tandemq {
 
@@ -47,6 +48,12 @@ Result<Arguments> parse_arguments(int argc, const char* const* argv);
 // addresses of the installed one.
 void use_installed_config(Arguments& arguments, const std::string& installed,
                           const SettingList& environment);
+
+// Moves data.dir and admin.socket to user_state_directory(), which it creates, if they are not set
+// and this user cannot use their defaults. Returns each added setting as "KEY = VALUE".
+// The installed configuration always keeps its paths, so that an operator who forgets sudo does not
+// start an empty broker in place of the real one.
+Result<std::vector<std::string>> use_user_directory(Arguments& arguments);
 
 // Executes an action that does not start a broker, and returns its output. Returns nullopt for
 // Action::run and Action::repair. Only Action::check_config and Action::make_single use files.

@@ -36,6 +36,10 @@ int run(int argc, char** argv) {
   auto arguments = parse_arguments(argc, argv);
   if (!arguments) return report_failure(arguments.error().text);
   use_installed_config(*arguments, kConfigFile, read_environment());
+  const auto own_paths = use_user_directory(*arguments);
+  if (!own_paths) return report_failure(own_paths.error().text);
+  for (const std::string& setting : *own_paths)
+    std::fprintf(stderr, "tandemqd: running without root, so %s\n", setting.c_str());
   arguments->users = take_users_variable();
   if (const auto reply = run_action(*arguments)) {
     std::fputs(reply->output.c_str(), stdout);

@@ -1,12 +1,22 @@
 """The habits that operators and scripts bring from Mosquitto and from other command-line tools."""
 
 import json
+import os
+import pathlib
+import subprocess
+import tempfile
 
 import pytest
 
-from support.ctl import Ctl, ctl_of
+from support.capabilities import OTHER_USER, require
+from support.ctl import TIMEOUT_S, Ctl, ctl_of, end
+from support.paths import CTL, DAEMON
+from support.ports import free_port
+from support.wait import wait_until
 
 pytestmark = pytest.mark.once
+
+NOBODY = 65534
 
 
 def test_errors_are_json_with_the_same_text(daemon, tmp_path):
@@ -37,3 +47,32 @@ def test_config_get_prints_only_the_value(daemon):
     assert ctl.record("config", "get", "limits.max_inflight")["value"] == "17"
     assert ctl.text("config", "get", "listener") == f"mqtt://127.0.0.1:{broker.port}\n"
     assert "'limits.max_inflight'?" in ctl.refused("config", "get", "limits.max_inflite")
+
+
+def start_as_nobody(program, words, variables, log):
+    """Runs the program through a descriptor, because the build directory may be private."""
+    with open(program, "rb") as file, log.open("ab") as output:
+        return subprocess.Popen([f"/proc/self/fd/{file.fileno()}", *words], pass_fds=[file.fileno()],
+                                env=os.environ | variables, user=NOBODY, group=NOBODY,
+                                extra_groups=[], cwd="/", stdout=output, stderr=output)
+
+
+@pytest.mark.parametrize("variable, settings, data", [
+    ("HOME", "", ".local/state/tandemq/data"), ("XDG_STATE_HOME", "", "tandemq/data"),
+    ("HOME", "data.dir = {}/chosen", "chosen")], ids=["home", "xdg", "chosen"])
+def test_a_user_without_root_runs_a_broker_and_finds_it(variable, settings, data):
+    require(OTHER_USER)
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as home:
+        os.chown(home, NOBODY, NOBODY)
+        config, log = pathlib.Path(home, "own.conf"), pathlib.Path(home, "log")
+        config.write_text(f"listener = mqtt://127.0.0.1:{free_port()}\n{settings.format(home)}\n")
+        config.chmod(0o644)
+        variables = {variable: home}
+        broker = start_as_nobody(DAEMON, [f"--config={config}", "--admin.http="], variables, log)
+        try:
+            wait_until(
+                lambda: start_as_nobody(CTL, ["status"], variables, log).wait(TIMEOUT_S) == 0,
+                "tandemqctl to find the broker", log.read_text)
+            assert pathlib.Path(home, data, "store").is_dir()
+        finally:
+            end(broker)
