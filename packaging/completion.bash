@@ -1,9 +1,14 @@
 # bash completion for tandemqctl, which itself knows what may follow.
 _tandemqctl() {
-  local words
+  local words typed found
   read -ra words <<< "${COMP_LINE:0:COMP_POINT}."  # The word that is typed may be empty.
-  mapfile -t COMPREPLY < <(compgen -W "$(tandemqctl completion -- "${words[@]:1}" 2> /dev/null)" \
-    -- "${COMP_WORDS[COMP_CWORD]}")
+  typed=${words[-1]%.}
+  words[-1]=$typed
+  COMPREPLY=()
+  # Bash replaces only $2, which is the part of the word after its last '=' or ':'.
+  while read -r found; do
+    if [[ $found == "$typed"* ]]; then COMPREPLY+=("${found#"${typed%"${2-$typed}"}"}"); fi
+  done < <(tandemqctl completion -- "${words[@]:1}" 2> /dev/null)
   if [[ ${COMPREPLY[0]-} == *= ]]; then compopt -o nospace; fi
 }
 complete -o default -F _tandemqctl tandemqctl

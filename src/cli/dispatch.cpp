@@ -375,6 +375,18 @@ CliHandler find_cli_handler(std::string_view command) {
   return nullptr;
 }
 
+std::vector<Json> rows_for_completion(const Request& request) {
+  std::vector<Json> rows;
+  const auto keep_row = [&rows](std::string_view line) {
+    if (Result<Json> row = parse_json(line); row && row->is_object())
+      rows.push_back(std::move(*row));
+    return true;
+  };
+  const AdminClient client(socket_of(request), 2s);
+  static_cast<void>(client.run(request.command->name, request.arguments, false, keep_row));
+  return rows;
+}
+
 int run_command(Request request) {
   if (auto supported = check_platform_supports(typed_name(*request.command), request.arguments);
       !supported)

@@ -13,6 +13,7 @@
 #include "cli/command_line.hpp"
 
 #include <string_view>
+#include <vector>
 
 namespace tandemq {
 
@@ -21,6 +22,9 @@ using CliHandler = int (*)(const AdminClient& client, const Request& request);
 
 // Returns the command's handler, or null if the command is only sent to the broker.
 CliHandler find_cli_handler(std::string_view command);
+// Returns the rows that the broker sends before an error or two seconds of silence. Prints nothing,
+// because the user is still typing.
+std::vector<Json> rows_for_completion(const Request& request);
 // Runs the command of a parsed command line, and returns the exit status.
 int run_command(Request request);
 

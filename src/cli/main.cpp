@@ -33,7 +33,7 @@ int help(const Request& request) {
 
 // Prints the candidates for a shell's completion script, which passes the typed words after "--".
 int complete(const std::vector<std::string>& words) {
-  for (const std::string& word : completions({words.begin() + 2, words.end()}))
+  for (const std::string& word : completions({words.begin() + 2, words.end()}, rows_for_completion))
     print_text(word + "\n");
   return kExitOk;
 }

@@ -10,7 +10,7 @@ import pytest
 
 from support.capabilities import OTHER_USER, require
 from support.ctl import TIMEOUT_S, Ctl, ctl_of, end
-from support.paths import CTL, DAEMON
+from support.paths import CTL, DAEMON, ROOT
 from support.ports import free_port
 from support.wait import wait_until
 
@@ -76,3 +76,16 @@ def test_a_user_without_root_runs_a_broker_and_finds_it(variable, settings, data
             assert pathlib.Path(home, data, "store").is_dir()
         finally:
             end(broker)
+
+
+def test_bash_completes_the_name_of_a_client(daemon):
+    broker = daemon()
+    script = f"""tandemqctl() {{ '{CTL}' "$@"; }}; source '{ROOT}/packaging/completion.bash'
+        COMP_LINE=$1 COMP_POINT=${{#1}}; _tandemqctl tandemqctl "$2"; echo "${{COMPREPLY[@]}}" """
+    with broker.connected(client_id="meter:7"), broker.connected(client_id="meter$(id)"):
+        for typed, part, offered in (("clients kick me", "me", "meter:7"),
+                                     ("publ", "publ", "publish"),
+                                     ("drops --client=meter:", "", "7")):
+            line = f"tandemqctl --socket={ctl_of(broker).socket} {typed}"
+            assert subprocess.check_output(["bash", "-c", script, "bash", line, part], text=True,
+                                           timeout=TIMEOUT_S).split() == [offered]
