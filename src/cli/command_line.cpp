@@ -278,7 +278,8 @@ Result<Request> parse_request(const std::vector<std::string>& words) {
   if (!parts) return tl::unexpected(parts.error());
   std::vector<std::string>& positional = parts->positional;
   Request request = take_common_options(parts->options);
-  const bool asks_help = request.action == Request::Action::help;
+  const bool is_bare = positional.empty() && parts->options.empty() && !request.json;
+  const bool asks_help = request.action == Request::Action::help || is_bare;
   if (request.action == Request::Action::version) {
     for (const Option& option : parts->options) request.verbose |= option.name == "verbose";
     return request;

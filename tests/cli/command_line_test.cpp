@@ -74,6 +74,7 @@ TEST_CASE("the payload of publish comes from one place") {
 
 TEST_CASE("help and version ask for no command") {
   CHECK(parsed({"--help"}).action == Action::help);
+  CHECK(parsed({}).action == Action::help);
   CHECK(parsed({"-h"}).action == Action::help);
   CHECK(parsed({"--version"}).action == Action::version);
   CHECK(parsed({"clients", "--help"}).topic == "clients");
@@ -89,7 +90,7 @@ TEST_CASE("each command is found by its name, which has at most two words") {
 }
 
 TEST_CASE("what is wrong is said, with the usage") {
-  CHECK(problem({}) == "No command is given. Run 'tandemqctl --help' for a list.");
+  CHECK(problem({"--json"}) == "No command is given. Run 'tandemqctl --help' for a list.");
   CHECK(problem({"dance"}) == "Unknown command 'dance'. Run 'tandemqctl --help' for a list.");
   CHECK(problem({"clients"}) ==
         "'clients' needs one more word: clients list, clients show, clients top, clients kick.");
