@@ -7,6 +7,7 @@
 #include "config/renames.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <cstddef>
 #include <optional>
 #include <span>
@@ -29,6 +30,7 @@ struct Option {
 struct SplitWords {
   std::vector<std::string> positional;
   std::vector<Option> options;
+  std::vector<std::string> short_options;  // Words such as "-r", which are refused.
 };
 
 bool is_typed_option(const CommandArgument& argument) {
@@ -56,8 +58,14 @@ Result<SplitWords> split_arguments(const std::vector<std::string>& words) {
   for (std::size_t i = 0; i < words.size(); ++i) {
     const std::string& word = words[i];
     const bool is_option = !options_ended && word.size() > 1 && word.starts_with("-");
-    if (word == "-h" && is_option) {
+    const bool has_value = i + 1 < words.size() && !words[i + 1].starts_with("-");
+    // After a command, "-h HOST" comes from mosquitto_pub. The help would look like success.
+    if (word == "-h" && is_option && (!has_value || parts.positional.empty())) {
       parts.options.push_back({"help", {}});
+    } else if (word == "-n" && is_option && has_value) {
+      parts.options.push_back({"limit", words[++i]});
+    } else if (is_option && std::isalpha(static_cast<unsigned char>(word[1])) != 0) {
+      parts.short_options.push_back(word);
     } else if (!is_option || !word.starts_with("--")) {
       parts.positional.push_back(word);
     } else if (word == "--") {
@@ -177,15 +185,28 @@ Result<void> apply_option(Request& request, const Option& option) {
   return {};
 }
 
-// Rewrites "-n N" as --limit=N if the command has that option.
-void expand_short_limit(const Command& command, std::vector<std::string>& positional,
-                        std::vector<Option>& options) {
-  const auto dash = std::find(positional.begin(), positional.end(), "-n");
-  if (find_argument(command, "limit") == nullptr || dash == positional.end() ||
-      dash + 1 == positional.end())
-    return;
-  options.push_back({"limit", *(dash + 1)});
-  positional.erase(dash, dash + 2);
+// Returns the advice for an option such as "-r", with the meaning that Mosquitto's tools give it.
+std::string short_option_advice(const Command& command, const std::string& word) {
+  if (word == "-h" || word == "-p" || word == "-P")
+    return " tandemqctl uses the admin socket, and needs no host, port or login.";
+  std::string similar;
+  for (const CommandArgument& argument : command.arguments) {
+    const bool is_meant = argument.name.starts_with(word.substr(1)) ||
+                          (word == "-m" && argument.name == "payload") ||
+                          (word == "-t" && argument.name == "filter");
+    if (!is_meant || argument.api_only) continue;
+    if (argument.is_positional())
+      return fmt::format(" Give {} without an option.", name_of(argument));
+    append_item(similar, name_of(argument), " or ");
+  }
+  return similar.empty() ? "" : fmt::format(" Did you mean {}?", similar);
+}
+
+// A dash and a letter must never become a payload, a topic or a name by mistake.
+Result<void> refuse_short_options(const Command& command, const std::vector<std::string>& words) {
+  if (words.empty()) return {};
+  return failure("'{}' has no option {}.{} If it is an argument, put -- before it.", command.name,
+                 words.front(), short_option_advice(command, words.front()));
 }
 
 Result<void> apply_positional(Request& request, const std::vector<std::string>& positional) {
@@ -278,7 +299,8 @@ Result<Request> parse_request(const std::vector<std::string>& words) {
   if (!parts) return tl::unexpected(parts.error());
   std::vector<std::string>& positional = parts->positional;
   Request request = take_common_options(parts->options);
-  const bool is_bare = positional.empty() && parts->options.empty() && !request.json;
+  const bool is_bare =
+      positional.empty() && parts->options.empty() && parts->short_options.empty() && !request.json;
   const bool asks_help = request.action == Request::Action::help || is_bare;
   if (request.action == Request::Action::version) {
     for (const Option& option : parts->options) request.verbose |= option.name == "verbose";
@@ -298,8 +320,8 @@ Result<Request> parse_request(const std::vector<std::string>& words) {
   if (command) command = take_form(**command, parts->options);
   if (!command) return tl::unexpected(command.error());
   request.command = *command;
-  expand_short_limit(**command, positional, parts->options);
-  Result<void> result = apply_positional(request, positional);
+  Result<void> result = refuse_short_options(**command, parts->short_options);
+  if (result) result = apply_positional(request, positional);
   for (const Option& option : parts->options)
     if (result) result = apply_option(request, option);
   if (result) result = check(request);

@@ -66,6 +66,7 @@ constexpr std::string_view kManHead =
     "its user or by root.\n"
     ".SH OPTIONS\n"
     "Options may appear anywhere; \\-\\- ends them.\n"
+    "Put it before an argument that begins with a dash and a letter.\n"
     ".TP\n.BI \\-\\-socket= PATH\n"
     "The admin socket: admin.socket in the configuration of the broker.\n"
     ".TP\n.B \\-\\-json\n"

@@ -48,12 +48,26 @@ TEST_CASE("-n is short for --limit, for commands that have one") {
   CHECK(parsed({"events", "-n", "5"}).arguments["limit"] == 5U);
   CHECK(parsed({"queue", "peek", "-n", "5", "meter"}).arguments ==
         Json{{"client", "meter"}, {"limit", 5U}});
-  CHECK(parsed({"publish", "-n", "5"}).arguments == Json{{"topic", "-n"}, {"payload", "5"}});
+  CHECK(parsed({"publish", "--", "-n", "5"}).arguments == Json{{"topic", "-n"}, {"payload", "5"}});
   CHECK(problem({"events", "-n", "x"}).find("must be a number") != std::string::npos);
-  CHECK(problem({"events", "-n"}).find("one word too many") != std::string::npos);
+  CHECK(problem({"events", "-n"}).find("has no option -n") != std::string::npos);
 }
 
-TEST_CASE("behind -- and behind a single dash there is no option") {
+TEST_CASE("a dash and a letter is never an argument by mistake") {
+  for (const char letter : std::string("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ")) {
+    const std::string word = std::string("-") + letter;
+    INFO(word);
+    CHECK(problem({"publish", word, "x"}).starts_with("'publish' has no option -"));
+    CHECK(problem({"subscribe", "t", word + "1"}).starts_with("'subscribe' has no option -"));
+    CHECK(text_of(parsed({"publish", "t", "--", word}).arguments, "payload") == word);
+  }
+  CHECK(problem({"publish", "valve/set", "-r"}).find("mean --retain?") != std::string::npos);
+  CHECK(problem({"publish", "t", "-q", "1"}).find("mean --qos?") != std::string::npos);
+  CHECK(problem({"publish", "t", "-m", "x"}).find("Give PAYLOAD") != std::string::npos);
+  CHECK(problem({"subscribe", "-t", "#"}).find("Give FILTER") != std::string::npos);
+}
+
+TEST_CASE("a negative number, a lone dash and the words behind -- are no options") {
   CHECK(parsed({"publish", "t", "-5"}).arguments["payload"] == "-5");
   CHECK(parsed({"publish", "t", "--", "--json"}).arguments["payload"] == "--json");
   CHECK(parsed({"publish", "t", "-"}).arguments["payload"] == "-");
