@@ -4,6 +4,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/units.hpp"
+#include "cli/command_hints.hpp"
 #include "config/renames.hpp"
 
 #include <algorithm>
@@ -92,8 +93,10 @@ bool is_near(std::string_view typed, std::string_view candidate, std::size_t& be
   return true;
 }
 
-// Returns the command that the first one or two words resemble, or an empty string.
+// Returns the command that the first one or two words resemble or mean, or an empty string.
 std::string nearest_command(const std::vector<std::string>& positional) {
+  // Meaning comes before spelling, or "cert list" would become "alert list".
+  if (std::string meant = command_by_meaning(positional); !meant.empty()) return meant;
   std::size_t best_distance = kEditDistanceMax + 1;
   std::string nearest;
   const std::string two =
@@ -103,6 +106,8 @@ std::string nearest_command(const std::vector<std::string>& positional) {
     if (is_near(two, command.name, best_distance)) nearest = command.name;
     if (is_near(positional.front(), first, best_distance)) nearest = first;
   }
+  if (find_command(nearest) != nullptr) return nearest;
+  if (std::string meant = command_by_noun(positional); !meant.empty()) return meant;
   if (!nearest.empty()) return nearest;
   for (const Command& command : public_commands())
     if (command.name.ends_with(" " + positional.front())) return std::string(command.name);
@@ -221,6 +226,8 @@ Result<void> apply_positional(Request& request, const std::vector<std::string>& 
       request.arguments[std::string(argument.name)] = std::move(list);
     }
   }
+  if (used < positional.size() && find_argument(*request.command, "password") != nullptr)
+    return failure("The password is read from the terminal or the standard input.");
   if (used < positional.size()) return failure("'{}' is one word too many.", positional[used]);
   return {};
 }

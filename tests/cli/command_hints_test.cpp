@@ -1,0 +1,57 @@
+#include "cli/command_hints.hpp"
+
+#include "base/text.hpp"
+#include "cli/command_line.hpp"
+
+#include <map>
+#include <string>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+
+TEST_CASE("the words of other tools lead to the right command") {
+  const std::map<std::string, std::string> guesses = {
+      {"user add anna", "passwd set"},
+      {"users", "passwd list"},
+      {"user rm anna", "passwd delete"},
+      {"add-user", "passwd set"},
+      {"createClient", "passwd set"},
+      {"listClients", "clients list"},
+      {"change password", "passwd set"},
+      {"pub t x", "publish"},
+      {"sub t", "subscribe"},
+      {"subs", "subscriptions list"},
+      {"cert list", "tls list"},
+      {"certs", "tls list"},
+      {"cert renew", "tls issue"},
+      {"reload", "config reload"},
+      {"acl reload", "config reload"},
+      {"acl list", "acl show"},
+      {"client disconnect x", "clients kick"},
+      {"clients kik", "clients kick"},
+      {"connections", "clients list"},
+      {"retained clear t", "retained delete"},
+      {"queue clear x", "queue purge"},
+      {"bridges", "bridge list"},
+      {"bridge status", "bridge list"},
+      {"bridge stop west", "bridge pause"},
+      {"logs", "events"},
+      {"stats", "status"},
+      {"settings", "config show"},
+      {"config check", "tandemqd --check-config"},
+  };
+  for (const auto& guess : guesses) {
+    INFO(guess.first);
+    const Result<Request> request = parse_request(split_words(guess.first));
+    REQUIRE_FALSE(request.has_value());
+    CHECK(request.error().text.find("Did you mean '" + guess.second + "'?") != std::string::npos);
+  }
+}
+
+TEST_CASE("a task leads to a command that exists, and other words lead to none") {
+  for (const std::string& task : split_words("adduser deluser debug save ping failover ui migrate"))
+    CHECK(find_command(command_by_meaning({task})) != nullptr);
+  CHECK(command_by_meaning({"-"}).empty());
+  CHECK(command_by_noun({"dance"}).empty());
+}
