@@ -1,5 +1,6 @@
 #include "cli/dispatch.hpp"
 
+#include "admin/commands/acl_rows.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/platform.hpp"
@@ -167,7 +168,12 @@ int run_with_rules(const AdminClient& client, const Request& request) {
     arguments["rules"] = *text;
   }
   if (request.command->name == "acl test") return run_on_broker(client, request, arguments);
-  const auto rows = client.ask_rows(request.command->name, arguments);
+  auto rows = client.ask_rows(request.command->name, arguments);
+  const bool needs_no_broker = request.command->name == "acl check" && arguments.contains("rules");
+  if (needs_no_broker && !rows && rows.error().cause == Error::Cause::no_broker) {
+    print_note("No broker responds, so the user names were not checked.");
+    rows = acl_check_rows(check_acl_text(text_of(arguments, "rules"), nullptr));
+  }
   if (const int status = print_rows(request, rows); status != kExitOk) return status;
   if (request.command->name == "acl set" && !arguments.value("dry_run", false))
     pull_after_change(client);

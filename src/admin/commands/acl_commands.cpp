@@ -26,8 +26,9 @@ constexpr Command kAclCommands[] = {
 
     {.name = "acl check",
      .group = Group::security,
-     .description = "Lists the errors and warnings in a draft of the access rules. It exits with 1 "
-                    "if there is an error.",
+     .description =
+         "Lists the errors and warnings in a draft of the access rules. It exits with 1 "
+         "if there is an error. Without a broker, it checks everything but the user names.",
      .effect = Effect::configures,
      .response = Response::rows,
      .arguments = {kRulesFile, kRulesText, kRulesItem},

@@ -3,6 +3,7 @@
 #include "access/access.hpp"
 #include "access/acl_check.hpp"
 #include "access/lines.hpp"
+#include "admin/commands/acl_rows.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/config_edit.hpp"
 #include "admin/handlers/handlers.hpp"
@@ -138,13 +139,7 @@ Result<RowSource> check_acl(const AdminContext& admin, const Json& arguments) {
   if (!active) return tl::unexpected(active.error());
   if (const auto item = find_rule_item(active->config, arguments); !item)
     return tl::unexpected(item.error());
-  std::vector<Json> rows;
-  for (const AclFinding& one : check_acl_text(*text, known_users(*active->access)))
-    rows.push_back({{"line", one.line},
-                    {"severity", one.is_error ? "error" : "warning"},
-                    {"message", one.text}});
-  if (rows.empty()) rows.push_back(Json{{"note", "The rules are valid."}});
-  return single_page(std::move(rows));
+  return single_page(acl_check_rows(check_acl_text(*text, known_users(*active->access))));
 }
 
 Result<RowSource> set_acl(const AdminContext& admin, const Json& arguments) {

@@ -89,3 +89,12 @@ def test_bash_completes_the_name_of_a_client(daemon):
             line = f"tandemqctl --socket={ctl_of(broker).socket} {typed}"
             assert subprocess.check_output(["bash", "-c", script, "bash", line, part], text=True,
                                            timeout=TIMEOUT_S).split() == [offered]
+
+
+def test_rules_are_checked_alike_with_and_without_a_broker(daemon, tmp_path):
+    tools, draft = (ctl_of(daemon()), Ctl(tmp_path / "none.sock")), tmp_path / "draft"
+    for rules, status in (("pattern read hall/%u/#", 0), ("topic read a/#/b", 1), ("dance", 1)):
+        draft.write_text(rules + "\n")
+        online, offline = (ctl.run("--json", "acl", "check", f"--file={draft}") for ctl in tools)
+        assert online.returncode == offline.returncode == status
+        assert online.stdout == offline.stdout
