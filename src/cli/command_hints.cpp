@@ -72,7 +72,7 @@ std::vector<std::string_view> meanings_in(std::span<const Synonyms> table, std::
   return {};
 }
 
-bool is_public_command(std::string_view words) {
+bool can_be_suggested(std::string_view words) {
   return std::ranges::count(public_commands(), words, &Command::name) > 0;
 }
 
@@ -82,7 +82,7 @@ std::string command_for_verb(std::string_view noun, std::string_view verb) {
   for (const std::string_view subject : meanings_in(kNounSynonyms, noun)) {
     for (const std::string_view action : actions) {
       std::string command = fmt::format("{} {}", subject, action);
-      if (is_public_command(command)) return command;
+      if (can_be_suggested(command)) return command;
     }
   }
   return {};
@@ -91,7 +91,7 @@ std::string command_for_verb(std::string_view noun, std::string_view verb) {
 // Returns the command that the noun itself names, or else the one that lists such things.
 std::string command_for_noun(std::string_view noun) {
   for (const std::string_view subject : meanings_in(kNounSynonyms, noun))
-    if (is_public_command(subject)) return std::string(subject);
+    if (can_be_suggested(subject)) return std::string(subject);
   return command_for_verb(noun, "list");
 }
 

@@ -13,7 +13,7 @@ bool reports_in_json = false;
 
 void write_to_stderr(const char* json_key, std::string_view prefix, const std::string& text) {
   if (reports_in_json)
-    std::cerr << sanitize_json(json_text(Json{{json_key, text}})) << "\n";
+    std::cerr << json_text(Json{{json_key, text}}) << "\n";
   else
     std::cerr << prefix << sanitize_lines(text) << "\n";
 }

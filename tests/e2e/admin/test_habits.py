@@ -52,7 +52,8 @@ def test_config_get_prints_only_the_value(daemon):
 def start_as_nobody(program, words, variables, log):
     """Runs the program through a descriptor, because the build directory may be private."""
     with open(program, "rb") as file, log.open("ab") as output:
-        return subprocess.Popen([f"/proc/self/fd/{file.fileno()}", *words], pass_fds=[file.fileno()],
+        return subprocess.Popen([f"/proc/self/fd/{file.fileno()}", *words],
+                                pass_fds=[file.fileno()],
                                 env=os.environ | variables, user=NOBODY, group=NOBODY,
                                 extra_groups=[], cwd="/", stdout=output, stderr=output)
 
