@@ -1,19 +1,24 @@
 #include "node/config_service.hpp"
 
+#include "admin/commands/harm.hpp"
 #include "admin/forwarding.hpp"
 #include "admin/handlers/ask.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "broker/clients/removed_users.hpp"
 #include "config/reload.hpp"
+#include "net/change_harm.hpp"
 #include "node/login_review.hpp"
 #include "node/node.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "os/process_limits.hpp"
 #include "os/tick.hpp"
+#include "settings/managed_items.hpp"
 
 #include <algorithm>
 #include <filesystem>
+#include <system_error>
 #include <tuple>
 #include <utility>
 
@@ -485,6 +490,300 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
     const Lines counts = logins.wait(parts_.io);
     old.second.insert(old.second.begin(), counts.begin(), counts.end());
     return std::move(old.second);
+  });
+}
+
+// ---------------------------------------------------------------- harm
+// Finds the harm that a new version would do (admin/commands/harm.hpp).
+
+namespace {
+
+// Returns the users whose queues revoke_logins() would discard.
+std::set<std::string> users_losing_queues(const ConfigProposal& proposal) {
+  const NodeSettings& next = proposal.built.settings;
+  const AuthConfig& auth = next.config.auth;
+  std::set<std::string> users;
+  if (!proposal.discards_queues || auth.keep_connections || !auth.sessions_by_user) return users;
+  for (const std::string& user : proposal.removed_users)
+    if (!next.access->lists_user(user)) users.insert(user);
+  return users;
+}
+
+bool has_newer_hashes(const BuiltConfig& built) {
+  const Policy& policy = built.settings.access->policy();
+  if (policy.passwords && policy.passwords->has_newer_kinds()) return true;
+  return std::ranges::any_of(policy.listeners, [](const ListenerPolicy& own) {
+    return own.passwords && *own.passwords && (*own.passwords)->has_newer_kinds();
+  });
+}
+
+}  // namespace
+
+Result<ConfigService::Lines> ConfigService::count_harm(const View& view,
+                                                       const ConfigProposal& proposal) {
+  Config before = view.in_force.settings.config;
+  const auto check_peer = [this]() -> Result<void> {
+    PairService* const pair = parts_.node.pair();
+    if (pair == nullptr || !pair->peer_status().peer_is_first_release()) return {};
+    return failure(
+        "The other node runs an earlier version that cannot read bcrypt or mosquitto-go-auth "
+        "hashes, so it could not take over. Upgrade that node first.");
+  };
+  if (!proposal.edits.empty() && has_newer_hashes(proposal.built) &&
+      !has_newer_hashes(view.in_force) && before.follower.of.empty())
+    if (auto able = ask_core(parts_.io, check_peer); !able) return tl::unexpected(able.error());
+  // A standby may not have put its newest version into effect yet.
+  if (view.history.stamp() != view.in_force.stamp)
+    if (const auto newest = build_config(view.in_force.local, view.history, view.in_force))
+      before = newest->settings.config;
+  const auto harm = std::make_shared<ChangeHarm>(before, proposal.built.settings.config,
+                                                 proposal.bridges, users_losing_queues(proposal));
+  if (proposal.edits.empty() || harm->is_done()) return proposal.trust_harm;
+  if (!view.leads && !view.has_caught_up)
+    return Lines{"This node is not in sync, so it cannot count the messages that would be lost."};
+  const auto count_page = [this, harm] {
+    harm->count_page(parts_.state);
+    return Result<void>();
+  };
+  while (!harm->is_done())
+    if (auto counted = ask_core(parts_.io, count_page); !counted)
+      return tl::unexpected(std::move(counted.error()));
+  Lines sentences = harm->sentences();
+  sentences.insert(sentences.end(), proposal.trust_harm.begin(), proposal.trust_harm.end());
+  return sentences;
+}
+
+Result<ConfigProposal> ConfigService::check_file_edits(const View& view, ConfigProposal proposal,
+                                                       bool force) {
+  const auto harm = count_harm(view, proposal);
+  if (!harm) return tl::unexpected(harm.error());
+  if (!harm->empty() && !force) return harmful_edits(*harm);
+  for (const std::string& sentence : *harm) proposal.file_lines.push_back(harm_line(sentence));
+  return proposal;
+}
+
+Result<ConfigService::Lines> ConfigService::harm_of_reload(const View& view,
+                                                           const std::vector<LocalCopy>& reviewed) {
+  auto edits = edits_of(reviewed, view.history, true).value_or(std::vector<ItemEdit>());
+  std::erase_if(edits, [](const ItemEdit& edit) { return !may_do_harm(edit.name); });
+  if (edits.empty() || view.history.newest() == nullptr) return Lines();
+  const auto proposal =
+      propose_config({edits, {}, view.now}, view.in_force.local, view.history, view.in_force);
+  return proposal ? count_harm(view, *proposal) : Lines();  // A reload refuses invalid edits.
+}
+
+// ---------------------------------------------------------------- managed files
+// Applies the files that config.managed lists. Each group of files becomes a version of its own, so
+// that a mistake in the ACL does not hold back the removal of a user.
+
+namespace {
+
+constexpr Milliseconds kManagedPoll = 2s;
+constexpr Milliseconds kManagedRecheck = 400ms;  // A change is stable if it lasts this long.
+constexpr const char* kMayBeOlder =
+    "the content differs from the current version, and may be older. It applies when the other "
+    "node has it too, or with 'tandemqctl config reload --force' on this node";
+
+}  // namespace
+
+void ConfigService::poll_managed(Milliseconds delay) {
+  managed_timer_.expires_after(delay);
+  managed_timer_.async_wait([this](const asio::error_code& error) {
+    if (error) return;
+    worker_.post([this, local = configuration_.in_force.local, stamp = stamp_of(parts_.entries),
+                  busy = asio::make_work_guard(parts_.io)] {
+      ManagedRound round;
+      check_managed_files(local->config, stamp, round);
+      for (const std::string& line : round.lines) parts_.log->info("config.managed: {}", line);
+      const Milliseconds next = round.is_unfinished ? kManagedRecheck : kManagedPoll;
+      asio::post(parts_.io, [this, next] { poll_managed(next); });
+    });
+  });
+}
+
+void ConfigService::reload_managed(bool force, Lines lines, Done<Lines> done) {
+  if (configuration_.in_force.local->config.managed.empty()) return done(std::move(lines));
+  // The refusal that asked to confirm this harm did not mention the managed files.
+  const auto is_harm = [](const std::string& line) { return line.starts_with(kHarmPrefix); };
+  if (std::ranges::any_of(lines, is_harm)) force = false;
+  const auto job = [this, force, earlier = std::move(lines)](const View& view) -> Result<Lines> {
+    ManagedRound round{.is_reload = true, .force = force, .lines = earlier};
+    check_managed_files(view.in_force.local->config, view.history.stamp(), round);
+    if (!round.error.empty()) return failure("{}\nAll other edits were applied.", round.error);
+    return std::move(round.lines);
+  };
+  post<Lines>(job, std::move(done));
+}
+
+void ConfigService::check_managed_files(const Config& config, std::uint64_t stamp,
+                                        ManagedRound& round) {
+  ManagedFiles& managed = configuration_.managed;
+  managed.poll(config);
+  for (auto& [name, group] : managed.groups) {
+    if (!group.is_stable) round.is_unfinished = true;
+    if (!round.is_reload && (!group.is_stable || group.finished_for == stamp)) continue;
+    const Result<View> view = read_view();  // The previous group may have added a version.
+    if (!view) {
+      round.error = view.error().text;
+      break;
+    }
+    std::string problem;
+    if (const auto delay = apply_managed(*view, name, group, round); !delay) {
+      problem = fmt::format("{} cannot be applied, so the current version stays in effect: {}",
+                            group.paths(), trim(delay.error().text));
+      group.finished_for = view->history.stamp();
+    } else if (!delay->empty()) {
+      group.differs_since = std::min(group.differs_since, view->now);
+      const std::string text = fmt::format("{} is not in effect: {}", group.paths(), *delay);
+      if (group.differs_since + kToolDelayMax <= view->now) problem = text;
+      if (round.is_reload) round.lines.push_back(text);
+    }
+    if (!problem.empty()) append_item(round.error, problem, "\n");
+    if (!problem.empty() && problem != group.problem && !round.is_reload)
+      parts_.log->error("config.managed: {}", problem);
+    group.problem = std::move(problem);
+  }
+  save_bases();
+  asio::post(parts_.io, [this, problem = managed.problem()] { managed_problem_ = problem; });
+}
+
+Result<std::string> ConfigService::apply_managed(const View& view, const std::string& name,
+                                                 ManagedGroup& group, ManagedRound& round) {
+  const Config& config = view.in_force.local->config;
+  auto read = configuration_.managed.edits_of(group, config, view.history);
+  while (read && !*read && round.is_reload && !parts_.io.stopped())
+    read = configuration_.managed.edits_of(group, config, view.history);
+  if (!read) return tl::unexpected(std::move(read.error()));
+  if (!*read) {
+    round.is_unfinished = true;
+    return "its passwords are still being hashed";
+  }
+  const std::vector<ItemEdit>& edits = **read;
+  const ManagedState state = edits.empty()
+                                 ? ManagedState::settled
+                                 : configuration_.review(name, edits, view.history, view.now);
+  if (state == ManagedState::settled) {
+    group.finished_for = view.history.stamp();
+    review_later();  // Updates the bases, which count once the files are no longer managed.
+  }
+  if (state == ManagedState::settled || state == ManagedState::current) {
+    group.differs_since = Instant::never();
+    return "";
+  }
+  if (state == ManagedState::waiting && !round.force) return kMayBeOlder;
+  return commit_managed(view, edits, round);
+}
+
+Result<std::string> ConfigService::commit_managed(const View& view,
+                                                  const std::vector<ItemEdit>& edits,
+                                                  ManagedRound& round) {
+  const Config& config = view.in_force.local->config;
+  if (!view.leads && !(view.has_caught_up && config.follower.of.empty()))
+    return "this node is neither the primary nor a standby in sync";
+  const std::string author = author_of(NodeChangeKind::managed, config.node_id);
+  auto proposal =
+      propose_config({edits, author, view.now}, view.in_force.local, view.history, view.in_force);
+  if (proposal) proposal = check_file_edits(view, std::move(*proposal), round.force);
+  if (!proposal) return tl::unexpected(std::move(proposal.error()));
+  const Lines changes = proposal->file_lines;
+  const auto outcome =
+      view.leads ? commit(view, std::move(*proposal)) : send_to_primary(edits, author);
+  if (!outcome && is_refusal(outcome.error())) return tl::unexpected(outcome.error());
+  if (!outcome) return outcome.error().text;
+  for (const Lines* const part : {&changes, &outcome->lines})
+    round.lines.insert(round.lines.end(), part->begin(), part->end());
+  return "";
+}
+
+// ---------------------------------------------------------------- rollback requests
+// Carries out a RollbackRequest.
+
+namespace {
+
+constexpr Milliseconds kRollbackRetryAfter = 2s;
+
+}  // namespace
+
+// An edit of this start stays, because it may restrict access.
+ConfigService::FirstChanges ConfigService::with_rollback(FirstChanges first) {
+  if (!configuration_.rollback) return first;
+  const RollbackRequest request = *configuration_.rollback;
+  BuiltConfig& in_force = configuration_.in_force;
+  const auto stays = [&](const ItemEdit& edit) {
+    const bool is_edited = std::ranges::count(lead_edits_, edit.name, &ItemEdit::name) > 0;
+    const std::string note =
+        is_edited ? edit.name + " has been edited." : owner_note(in_force.local->config, edit.name);
+    if (!note.empty()) parts_.log->warn("not rolled back: {}", note);
+    return !note.empty();
+  };
+  const ConfigHistory history(parts_.entries, in_force.contents);
+  ConfigEntries entries = parts_.entries;
+  for (const ConfigPut& put : first.puts) entries.apply(put);
+  auto proposal = rollback_edits(request, history).and_then([&](std::vector<ItemEdit> edits) {
+    std::erase_if(edits, stays);
+    return propose_config({std::move(edits), request.author, parts_.runner.clock().now()},
+                          in_force.local, ConfigHistory(entries, in_force.contents), in_force);
+  });
+  if (proposal && !request.force) {  // Messages may have arrived since the request.
+    ChangeHarm harm(in_force.settings.config, proposal->built.settings.config, proposal->bridges);
+    if (!harm.count_all(parts_.state).empty()) proposal = failure(join(harm.sentences(), " "));
+  }
+  if (!proposal) {
+    end_rollback(proposal.error().text);
+    return first;
+  }
+  std::swap(in_force, proposal->built);
+  parts_.node.apply_new_config(nullptr);
+  for (const auto* const part : {&proposal->change.blocks, &proposal->change.commit})
+    first.puts.insert(first.puts.end(), part->begin(), part->end());
+  if (!proposal->removed_users.empty())
+    first.puts.push_back(begin_removal(entries, proposal->removed_users, false));
+  lead_audits_.push_back(parts_.node.audit_of(*proposal));
+  if (proposal->bridges) first.bridges = std::move(proposal->bridges);
+  return first;
+}
+
+// If the primary does not respond, the request stays for the next attempt or for a takeover.
+void ConfigService::send_rollback() {
+  rollback_at_ = Instant::never();
+  const auto job = [this,
+                    request = *configuration_.rollback](const View& view) -> Result<std::string> {
+    if (!view.in_force.settings.config.follower.of.empty()) return "This node is a follower.";
+    const auto edits = rollback_edits(request, view.history);
+    if (!edits) return edits.error().text;
+    if (edits->empty()) return "";
+    Json arguments{{"version", request.version},
+                   {"if_version", view.history.number()},
+                   {"author", request.author}};
+    if (request.force) arguments["force"] = true;
+    const auto rows =
+        forward_for_all_rows(parts_.node.pair()->forwarder(), "config rollback", arguments);
+    if (rows) return "";
+    if (is_refusal(rows.error())) return rows.error().text;
+    return tl::unexpected(rows.error());
+  };
+  post<std::string>(job, [this](const Result<std::string>& refusal) {
+    if (refusal) return end_rollback(*refusal);
+    parts_.log->warn("the requested rollback is tried again: {}", refusal.error().text);
+    rollback_at_ = parts_.runner.clock().now() + kRollbackRetryAfter;
+  });
+}
+
+void ConfigService::end_rollback(const std::string& refusal) {
+  const auto request = std::exchange(configuration_.rollback, std::nullopt);
+  if (!request) return;
+  if (refusal.empty()) {
+    parts_.log->info("the rollback to version {} is done", request->version);
+  } else {
+    configuration_.refusal.reason =
+        fmt::format("The rollback to version {} was cancelled. {}", request->version, refusal);
+    configuration_.refusal.is_about_copies = false;
+    parts_.log->error("{}", configuration_.refusal.reason);
+  }
+  worker_.post([this, path = configuration_.in_force.local->config.data_dir + kRollbackFile] {
+    std::error_code error;
+    std::filesystem::remove(path, error);
+    if (error) parts_.log->error("{} cannot be deleted: {}", path, error.message());
   });
 }
 

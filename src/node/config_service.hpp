@@ -141,7 +141,7 @@ class ConfigService {
   Result<Rows> change(const View& view, ConfigEdits edits, const Json& arguments);
   Result<Rows> list_outdated(const View& view, const Json& arguments);
 
-  // ---- The worker; config_service_harm.cpp.
+  // ---- The worker: harm.
   // Returns a sentence for each kind of harm that the version would do to the stored data.
   // Fails if the version adds the first password hash that the peer cannot read.
   Result<Lines> count_harm(const View& view, const ConfigProposal& proposal);
@@ -149,7 +149,7 @@ class ConfigService {
   // Fails if the version would do harm. With `force`, adds the harm to its lines instead.
   Result<ConfigProposal> check_file_edits(const View& view, ConfigProposal proposal, bool force);
 
-  // ---- The worker; config_service_managed.cpp.
+  // ---- The worker: managed files.
   // Polls the managed files, and applies those that are due. `stamp` is that of the newest version.
   void check_managed_files(const Config& config, std::uint64_t stamp, ManagedRound& round);
   // The next two return why the files have to wait, or "" if they are in effect. They fail if the
