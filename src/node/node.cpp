@@ -1,19 +1,28 @@
 #include "node/node.hpp"
 
+#include "admin/commands/audit_rules.hpp"
+#include "admin/monitoring/change_entry.hpp"
+#include "alert/alert_text.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "config/files.hpp"
+#include "config/reload.hpp"
+#include "failover/probes/reach.hpp"
 #include "failover/vip/vip.hpp"
 #include "net/bridge_session.hpp"
 #include "node/login_cache.hpp"
 #include "os/entropy.hpp"
 #include "os/tick.hpp"
+#include "settings/item_changes.hpp"
 
+#include <array>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
 #include <utility>
+
+#include <asio/post.hpp>
 
 namespace tandemq {
 namespace {
@@ -476,6 +485,289 @@ void Node::wait_for_disk() {
   stop_timer_.async_wait([this](const asio::error_code& error) {
     if (!error) wait_for_disk();
   });
+}
+
+// ---------------------------------------------------------------- alerts
+// The facts from which AlertService decides what to send.
+
+void Node::note_crashes(Problems& problems, Instant now) {
+  std::optional<CrashRecord::Peer> peer;
+  if (const PeerStatus seen = pair_ ? pair_->status().peer : PeerStatus(); seen.connected)
+    peer = {seen.node, pair_->peer_status().peer_report(Report::Kind::crash), seen.in_sync};
+  if (!crash_.poll(problems, runner_.leads(), peer, now)) return;
+  disk_guard_.run([record = crash_, log = log_] {
+    if (const auto saved = record.save(); !saved) log->warn("{}", saved.error().text);
+  });
+}
+
+void Node::note_machines(Problems& problems, Instant now) {
+  std::string theirs = pair_ ? pair_->peer_status().peer_report(Report::Kind::machine) : "";
+  if (!theirs.empty() && !pair_->status().peer.connected) theirs.clear();
+  machine_watch_.poll(problems,
+                      {disk_guard_.free_bytes(), runner_.timings().fsync_ns, data_.doctor_warnings,
+                       theirs, runner_.leads()},
+                      now);
+  if (pair_) pair_->peer_status().set_report(Report::Kind::machine, machine_watch_.report());
+}
+
+void Node::record_problems(const Problems& problems, Instant now) {
+  for (timeline::Entry& entry :
+       problem_history_.poll(problems, {config_.node_id, runner_.leads(), now, clock_.ahead()}))
+    timeline_.add(std::move(entry));
+}
+
+void Node::note_expiries(Problems& problems, Instant now) {
+  expiries_.note(problems, certificates_, clock_.wall(), now);
+  if (!pair_) return;
+  PeerStatusExchange& exchange = pair_->peer_status();
+  exchange.set_report(Report::Kind::expiries, expiries_.report(certificates_, clock_.wall()));
+  if (runner_.leads())
+    ExpiryWatch::note_report(problems, exchange.peer_report(Report::Kind::expiries), now);
+}
+
+void Node::check_alerts(Problems& problems, Instant now) {
+  const NodeStatus node = status();
+  AlertFacts facts{
+      .node = config_.node_id,
+      .standing = node.leads ? AlertFacts::Standing::leads : AlertFacts::Standing::aside,
+      .serves =
+          node.leads && server_->serves() && !disk_guard_.is_stalled() && !disk_guard_.is_low(),
+      .steady = to_instant(std::chrono::steady_clock::now()),
+      .log_time = now,
+      .wall = clock_.wall()};
+  facts.outage = outages_.watch().take_alert();
+  if (node.pair && stop_at_.is_never() && !is_leaving_) {
+    const PairStatus& pair = *node.pair;
+    if (!runner_.leads() && pair.peer.role == "primary") {
+      facts.standing = AlertFacts::Standing::follows;
+    } else if (!runner_.leads() && !pair.is_follower) {
+      facts.standing = AlertFacts::Standing::lost;
+    }
+    facts.serves = facts.serves && pair.failover.verdict.unreachable.empty();
+    facts.follows_fault = !pair_->offer_reason().empty();
+    facts.is_whole = pair.peer.in_sync && pair.failover.verdict.is_standby_fit() &&
+                     problems.open(ProblemKind::set_aside).empty();
+    facts.advice = pair.failover.waiting_for;
+    if (node.leads && !std::exchange(has_reported_lead_, true))
+      facts.failover = failover_reason(history_.events(), pair_->offer_reason());
+  }
+  alerts_.poll(facts, problems);
+}
+
+// ---------------------------------------------------------------- audit trail
+// Audits changes of the configuration, which need not come from a command.
+
+std::function<void()> Node::audit_of(const ConfigProposal& proposal) {
+  std::vector<std::string> lines = proposal.setting_lines;
+  lines.insert(lines.end(), proposal.file_lines.begin(), proposal.file_lines.end());
+  return [this, author = proposal.author, version = proposal.version, lines = std::move(lines)] {
+    note_changes(author, version, lines);
+  };
+}
+
+void Node::note_changes(std::string_view author, std::uint64_t version,
+                        const std::vector<std::string>& lines) {
+  admin_->audit().put_changes(author, version, lines);
+  if (auto entry = change_entry(author, version, lines, clock_.wall()))
+    timeline_.add(std::move(*entry));
+}
+
+void Node::audit_signal(bool has_reloaded) {
+  AdminCall call;
+  call.at = clock_.now();
+  call.command = "config reload";
+  call.is_signal = true;
+  if (!has_reloaded) call.error = kRefusedForAudit;
+  admin_->audit().put(std::move(call));
+}
+
+// Shared settings are audited with their version, by the primary.
+void Node::audit_own_settings(const Config& before) {
+  std::vector<std::string> lines;
+  for (const ReloadChange& change : compare(before, config_))
+    if (!is_setting(kind_of_item(change.key))) lines.push_back(describe_change(change));
+  note_changes(author_of(NodeChangeKind::reload, config_.node_id), 0, lines);
+}
+
+// ---------------------------------------------------------------- bridges
+// How the item `bridges` of the shared configuration takes effect. The record with a version that
+// changes the item also has a BridgeSet for each changed bridge, so the two cannot differ.
+
+std::vector<std::string> Node::apply_bridges(const std::vector<BridgeSettings>& wanted,
+                                             Instant now) {
+  Step step(primary_->broker().context(), now, primary_->effects());
+  std::vector<std::string> losses = set_bridges(step, wanted);
+  admin_->streams().when_committed(*primary_, [this] { start_bridges(); });
+  return losses;
+}
+
+void Node::start_bridges() {
+  if (server_->serves() && stop_at_.is_never())
+    server_->bridges().apply(*data_.state, config_.cluster_id);
+}
+
+// ---------------------------------------------------------------- outages
+// The facts from which OutageWatch reports outages.
+
+void Node::watch_service() {
+  if (!has_role_) return;
+  const Instant now = clock_.now();
+  OutageWatch& watch = outages_.watch();
+  const bool has_peer = pair_ && is_in_pair(config_);
+  if (has_peer) outages_.note_carrier(pair_->carrier_gone_at(), now);
+  // A follower cannot tell whether the other site serves its clients.
+  if (pair_ && !has_peer && !primary_ && pair_->links().has_link()) watch.forget_service();
+  if (has_peer && !primary_) {
+    const LogReceiver::Contact contact = pair_->links().receiver().last_contact();
+    OutageCause loss = OutageCause::unknown;
+    if (now - contact.at >= config_.failover.heartbeat_timeout) loss = OutageCause::silence;
+    if (contact.was_closed) loss = pair_->is_peer_dead() ? OutageCause::crash : OutageCause::closed;
+    watch.hear_primary(contact.at, loss);
+  }
+  if (pair_ && watch.awaits_service() && pair_->status().vip_assigned == false)
+    watch.note_unreachable(now);
+  watch.tick(now);
+  outages_.flush();
+}
+
+void Node::begin_service(Term term) {
+  using failover::Event;
+  using failover::Reach;
+  const std::string& event = history_.events().back().event;
+  OutageWatch::Lead lead{
+      .term = term.counter,
+      .has_peer = is_in_pair(config_),
+      .is_unproven = event == name_of(Event::promote) || event == name_of(Event::waited),
+      .node = config_.node_id};
+  if (event == name_of(Event::handed_over)) {
+    const std::string& reason = pair_->offer_reason();
+    if (reason.empty()) {
+      lead.offer = OutageCause::switchover;
+    } else if (reason == failover::kDiskFailed || reason == failover::kDiskLow) {
+      lead.offer = OutageCause::disk;
+    } else {
+      lead.offer = OutageCause::network;
+      lead.noticed_after = reason == name_of(Reach::none)   ? failover::kCarrierGone
+                           : reason == name_of(Reach::lost) ? failover::kAddressGone
+                                                            : config_.failover.heartbeat_timeout;
+    }
+  }
+  outages_.watch().begin_lead(lead, clock_.now());
+}
+
+void Node::end_service() {
+  const bool steps_down = after_run_ == AfterRun::restart;
+  watch_service();
+  outages_.watch().end_lead(steps_down ? OutageCause::step_down : OutageCause::stop, clock_.now());
+  outages_.flush();
+}
+
+void Node::note_outages(Problems& problems, Instant now) {
+  outages_.watch().note_set_aside(admin_->diverged().open_messages(), now);
+  note_condition(problems, ProblemKind::clients_missing, "clients", outages_.watch().problem(),
+                 now);
+}
+
+// ---------------------------------------------------------------- shutdown
+// Its response to SIGTERM and SIGINT. With shutdown.delay_ms, a primary first hands over. The next
+// Node of the process is then a standby that only waits for the end of the delay.
+
+void Node::end_process(int signal) {
+  supervisor_.stopping();
+  const bool is_repeated = is_leaving_ || after_run_ == AfterRun::exit_by_signal;
+  const bool hands_over = signal == SIGTERM && !is_repeated && config_.shutdown_delay > 0ms &&
+                          pair_ && runner_.leads() && stop_at_.is_never();
+  if (hands_over) return hand_over_and_exit();
+  log_->info("{}: stopping", signal == SIGTERM ? "SIGTERM" : "SIGINT");
+  exit_in_order();
+  if (!is_repeated) return;
+  if (pair_) pair_->release_vip();
+  io_.stop();
+}
+
+void Node::hand_over_and_exit() {
+  log_->info("SIGTERM: handing over before stopping");
+  is_leaving_ = true;
+  // Draining and the offer may each take replication.timeout_ms. The standby's claim at a witness
+  // has no limit.
+  schedule_exit(std::chrono::steady_clock::now() + 2 * config_.replication.timeout);
+  // The switchover is forced, because the standby takes over after the exit anyway.
+  pair_->requests().switchover(true, [this](const Result<Json>& moved) {
+    if (moved) {
+      log_->info("this node stops in {} ms (shutdown.delay_ms)", config_.shutdown_delay.count());
+      exit_at_ = std::chrono::steady_clock::now() + config_.shutdown_delay;
+      return schedule_exit(*exit_at_);
+    }
+    log_->warn("stopping without a switchover: {}", moved.error().text);
+    after_run_ = AfterRun::exit_by_signal;
+    asio::post(io_, [this] { stop(); });  // The caller is a part that stop() changes.
+  });
+}
+
+void Node::schedule_exit(std::chrono::steady_clock::time_point at) {
+  exit_timer_.expires_at(at);
+  exit_timer_.async_wait([this](const asio::error_code& error) {
+    if (!error) exit_in_order();
+  });
+}
+
+void Node::exit_in_order() {
+  after_run_ = AfterRun::exit_by_signal;
+  stop();
+}
+
+// ---------------------------------------------------------------- timeline
+// Passes entries and samples to the timeline.
+
+void Node::poll_timeline() {
+  timeline_.set_limits({Days(config_.timeline.keep_days), config_.timeline.max_bytes});
+  drain_recorder();
+  if (pair_) pair_->links().share_timeline();  // The link may not have been ready for a report.
+}
+
+void Node::drain_recorder() {
+  const auto drain = [this](timeline::Recorder& recorder) {
+    if (recorder.empty()) return;
+    std::vector<timeline::Entry> entries = recorder.take();
+    for (timeline::Entry& entry : entries) {
+      entry.at.ms = wall_ms(entry.at.ms);
+      if (entry.last != Instant{}) entry.last.ms = wall_ms(entry.last.ms);
+    }
+    timeline_.add_all(std::move(entries));
+  };
+  if (primary_) drain(primary_->broker().context().telemetry.notes.recorder);
+  drain(data_.notes.recorder);
+  for (const Alert& alert : alerts_.take_queued()) {
+    const Json fields = to_json(alert);
+    timeline_.add({.at = clock_.wall(),
+                   .kind = timeline::Kind::alert,
+                   .subject = alert.subject,
+                   .code = alert.kind.empty() ? text_of(fields, "event") : alert.kind,
+                   .text = fmt::format("{}. {}", title_of(alert), alert.finding),
+                   .data = json_text(fields)});
+  }
+}
+
+void Node::take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now) {
+  if (!sampler_.is_due(now)) return;
+  const auto sum = [](const std::array<std::uint64_t, 3>& by_qos) {
+    return by_qos[0] + by_qos[1] + by_qos[2];
+  };
+  timeline::Sampler::Stats stats;
+  stats.connections = context.clients.connections.size();
+  stats.connects = context.telemetry.counters.connections_accepted;
+  stats.received = sum(context.telemetry.counters.messages_received);
+  stats.sent = sum(context.telemetry.counters.messages_sent);
+  stats.queued = context.state.queued_count();
+  stats.deepest_queue = context.state.deepest_queue();
+  stats.dropped = context.telemetry.drops.total();
+  stats.commit_ns = runner_.timings().commit_ns.snapshot();
+  stats.fsync_ns = runner_.timings().fsync_ns.snapshot();
+  stats.memory_bytes = resident_bytes;
+  stats.disk_free_bytes = disk_guard_.free_bytes();
+  if (pair_) stats.lag_records = pair_->status().replication.lag_records;
+  if (const auto sample = sampler_.take(std::move(stats), now, now - clock_.ahead()))
+    timeline_.add_sample(*sample);
 }
 
 }  // namespace tandemq

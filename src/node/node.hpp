@@ -114,34 +114,34 @@ class Node {
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] CoreStats stats() const;
 
-  // node_audit.cpp
+  // Audit trail.
   void note_changes(std::string_view author, std::uint64_t version,
                     const std::vector<std::string>& lines);
   void audit_signal(bool has_reloaded);
   void audit_own_settings(const Config& before);
 
-  // node_bridges.cpp
+  // Bridges.
   void start_bridges();  // Starts the active bridges, and stops all others.
 
-  // node_alerts.cpp
+  // Alerts.
   void note_crashes(Problems& problems, Instant now);
   void note_expiries(Problems& problems, Instant now);
   void note_machines(Problems& problems, Instant now);
   void record_problems(const Problems& problems, Instant now);
   void check_alerts(Problems& problems, Instant now);
 
-  // node_outages.cpp
+  // Outages.
   void watch_service();
   void begin_service(Term term);
   void end_service();
   void note_outages(Problems& problems, Instant now);
 
-  // node_timeline.cpp
+  // Timeline.
   void poll_timeline();
   void drain_recorder();  // Passes the recorded entries and the alerts to the timeline.
   void take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now);
 
-  // node_shutdown.cpp
+  // Shutdown.
   void end_process(int signal);
   void hand_over_and_exit();
   void schedule_exit(std::chrono::steady_clock::time_point at);
