@@ -15,7 +15,7 @@ LONG = (ROOT / "packaging/make/long.mk").read_text().replace("\\\n", "")
 
 def test_each_finding_has_one_row_in_the_index():
     index = (ROOT / "findings/README.md").read_text()
-    scripts = [path.name for path in (ROOT / "findings").glob("*.sh")]
+    scripts = [str(path.relative_to(ROOT / "findings")) for path in ROOT.glob("findings/**/*.sh")]
     assert sorted(re.findall(r"(?m)^\| \[[^]]+\]\((\S+)\) \|", index)) == sorted(scripts)
 
 
