@@ -1,8 +1,8 @@
 // The kit from which the pages are built. A page imports everything from this file.
 //
-// A PAGE is a module in pages/ and a row in navigation.js. It may import a stylesheet of its own
-// (`import './users.css'`), with the variables of style.css. It gets `path`: the decoded parts of
-// the address after its own, so #/settings/history gives ['history'].
+// A PAGE is a module in pages/, with rows in navigation.js and shell/views.js. It may import a
+// stylesheet of its own (`import './users.css'`), with the variables of style.css. It gets `path`:
+// the decoded parts of the address after its own, so #/settings/history gives ['history'].
 //
 //   export function Users() {
 //     const add = () => formDialog({ title: 'Add a user', submit: 'Review',

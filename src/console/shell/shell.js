@@ -10,6 +10,7 @@ import { NAVIGATION } from '../navigation.js';
 import { Account } from './account.js';
 import { openProblems, useWatch, verdict } from './pair_state.js';
 import { Search } from './search.js';
+import { VIEWS } from './views.js';
 
 const PAGES = NAVIGATION.flatMap((group) => group.pages);
 const currentPage = () => PAGES.find(({ path }) => path === route.value[0]);
@@ -62,7 +63,7 @@ function Content({ row }) {
     return html`<${Page} title=${row.title}>
       <${Notice} tone="bad" title="This page has failed. Reload it.">${String(error)}<//><//>`;
   }
-  if (row && hasRole(row.role)) return html`<${row.page} path=${route.value.slice(1)} />`;
+  if (row && hasRole(row.role)) return html`<${VIEWS[row.path]} path=${route.value.slice(1)} />`;
   return html`<${Page} title=${row?.title ?? 'Not found'}>
     <${Empty} title=${row ? `This page needs the role ${row.role}` : 'There is no such page'}
       action=${html`<${Button} href=${link('')}>Go to the overview<//>`} /><//>`;
