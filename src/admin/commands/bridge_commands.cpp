@@ -166,10 +166,66 @@ constexpr Command kBridgeCommands[] = {
      .columns = kBridgeDone},
 };
 
+constexpr char kBridgeResponses[] = R"schemas(
+Bridge:
+  name: text The name of the bridge.
+  state: (connecting|connected|waiting|refused|stalled|paused) The state of its connection.
+  since: time When that state began.
+  address: text The address of the other site.
+  queued, queued_bytes
+  sent: integer The number of messages sent to the other site.
+  received: integer The number of messages received from the other site.
+  subscriptions: integer The number of subscriptions at the other site.
+  duplicates: integer The number of repeated messages that were recognized.
+  refused: integer The number of messages that the other site refused.
+  refused_kept: integer The number of refused or unmatched messages that are kept.
+  dropped: integer The number of dropped messages.
+  protocol?: text The protocol in use.
+  reason?: text Why the bridge is not connected.
+
+StoppedBridge:
+  name: text The name of the bridge.
+  state: (stopped) The bridge has no settings, but still has its queue.
+  queued, queued_bytes
+  reason: text The same, for people.
+
+bridge list: Bridge | StoppedBridge | Note
+bridge set: Change
+bridge settings: Note
+
+bridge show:
+  ...Bridge
+  text: text The state, for people.
+  sent_per_s: integer Messages sent per second.
+  received_per_s: integer Messages received per second.
+  empty_in_ms?: ms When the queue will be empty at the current rate.
+  caveats: [text] The guarantees that the other site cannot give.
+  sessions_lost: integer How often the other site has lost the bridge's session.
+  standby?: text Why the standby could not connect this bridge.
+  denied?: text The topics that the other site denies.
+  last_error?: text The last error.
+  last_error_at?: time The time of the last error.
+  oldest_at?: time When the oldest queued message was published.
+
+bridge test, bridge try: object | Note
+  node
+  address: text The address that was tried.
+  step: text The name of the step.
+  result: (ok|failed|warning|note) The result of the step.
+  found: text What the step found.
+
+bridge pause, bridge resume, bridge retry, bridge delete, bridge rename-site:
+  name?: text The name of the bridge.
+  result: text What was done.
+  deleted?: integer The number of deleted messages.
+  remote?: text What happened to the session at the other site.
+  next?: text What to do next.
+)schemas";
+
 }  // namespace
 
-std::span<const Command> bridge_commands() {
-  return kBridgeCommands;
+TablePart bridge_commands() {
+  return {kBridgeCommands, kBridgeResponses};
 }
 
 }  // namespace tandemq::command_table

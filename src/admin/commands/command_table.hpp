@@ -1,5 +1,5 @@
 // command_table: the parts of the command table, one *_commands.cpp for each subject, and the short
-// forms in which their entries are written. An entry holds everything about a command except what
+// forms in which their entries are written. A part holds everything about a command except what
 // it does: that is its handler in admin/handlers, or in src/cli if tandemqctl does the work.
 #pragma once
 
@@ -12,18 +12,17 @@
 
 namespace tandemq::command_table {
 
-std::span<const Command> account_commands();
-std::span<const Command> node_commands();
-std::span<const Command> alert_commands();
-std::span<const Command> pair_commands();
-std::span<const Command> diverged_commands();
-std::span<const Command> bridge_commands();
-std::span<const Command> client_commands();
-std::span<const Command> topic_commands();
-std::span<const Command> store_commands();
-std::span<const Command> user_commands();
-std::span<const Command> acl_commands();
-std::span<const Command> config_commands();
+struct TablePart {
+  std::span<const Command> entries;
+  const char* responses;  // The fields of their responses; see response_schemas.hpp.
+};
+TablePart node_commands();
+TablePart pair_commands();
+TablePart bridge_commands();
+TablePart client_commands();
+TablePart store_commands();
+TablePart access_commands();
+TablePart config_commands();
 
 using Response = Command::Response;
 using Effect = Command::Effect;

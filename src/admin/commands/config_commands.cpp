@@ -1,4 +1,5 @@
-// The commands about settings and certificates.
+// The commands about settings and certificates, and about the accounts and API tokens of the web
+// console.
 #include "admin/commands/command_table.hpp"
 #include "base/log_level.hpp"
 
@@ -12,6 +13,13 @@ constexpr CommandArgument kVersionOption =
     number("at_version", UINT32_MAX, "Use this version (default: the current one).");
 constexpr CommandArgument kStoppedNode =
     local(path("data_dir", "Use this data.dir of a stopped broker."));
+
+constexpr std::string_view kAccountRoles[] = {"viewer", "operator", "admin"};
+
+constexpr CommandArgument kAccountName = word("name", "The name of the account.");
+constexpr CommandArgument kApiTokenName = word("name", "The name of the token.");
+constexpr CommandArgument kAccountPassword =
+    api_only(secret(text("new_password", "The account's password, with at least 12 characters.")));
 
 constexpr Command kConfigCommands[] = {
     {.name = "config show",
@@ -257,12 +265,161 @@ constexpr Command kConfigCommands[] = {
      .arguments = {one_of(
          kLogLevels, optional(word("level", "The new level. Omit it to show the current one.")))},
      .columns = {{"level", "level"}}},
+
+    {.name = "admin list",
+     .group = Group::security,
+     .description = "Lists the accounts of the web console. They are separate from MQTT users.",
+     .effect = Effect::configures,
+     .place = Place::node,
+     .response = Response::rows,
+     .columns = {{"name", "ACCOUNT"}, {"role", "ROLE"}, {"changed_at", "CHANGED", Show::time}}},
+
+    {.name = "admin add",
+     .group = Group::security,
+     .description = "Adds an account for the web console. It reads the password from the terminal "
+                    "or the first line of standard input.",
+     .effect = Effect::configures,
+     .response = Response::rows,
+     .asks_password = true,
+     .arguments = {kAccountName,
+                   one_of(kAccountRoles, text("role", "viewer, operator or admin (default).")),
+                   required(kAccountPassword), kDryRun, kIfVersion, kAuthor},
+     .columns = {{"change", "CHANGE"}}},
+
+    {.name = "admin set",
+     .group = Group::security,
+     .description = "Changes an account's password or role, and ends its sessions. Without --role "
+                    "it reads a new password, like 'admin add'.",
+     .effect = Effect::configures,
+     .response = Response::rows,
+     .asks_password = true,
+     .arguments = {kAccountName, one_of(kAccountRoles, text("role", "viewer, operator or admin.")),
+                   kAccountPassword, kDryRun, kIfVersion, kAuthor},
+     .columns = {{"change", "CHANGE"}}},
+
+    {.name = "admin delete",
+     .group = Group::security,
+     .description = "Deletes an account, and ends its sessions. The API tokens that it has created "
+                    "stay valid. Only tandemqctl can delete the last admin.",
+     .effect = Effect::configures,
+     .response = Response::rows,
+     .arguments = {kAccountName, kDryRun, kIfVersion, kAuthor},
+     .columns = {{"change", "CHANGE"}}},
+
+    {.name = "token list",
+     .group = Group::security,
+     .description = "Lists the API tokens, without their values.",
+     .effect = Effect::configures,
+     .place = Place::node,
+     .response = Response::rows,
+     .columns = {{"name", "TOKEN"},
+                 {"role", "ROLE"},
+                 {"created_at", "CREATED", Show::time, 1},
+                 {"expires_at", "EXPIRES", Show::time},
+                 {"author", "AUTHOR"}}},
+
+    {.name = "token add",
+     .group = Group::security,
+     .description = "Adds an API token for a script, and prints it once. Only its hash is "
+                    "stored. The script sends it as 'Authorization: Bearer TOKEN'.",
+     .effect = Effect::configures,
+     .response = Response::rows,
+     .asks_password = true,
+     .arguments = {kApiTokenName,
+                   required(one_of(kAccountRoles, text("role", "viewer, operator or admin."))),
+                   number("days", 3'650, "The token's lifetime (default: until it is deleted)."),
+                   kDryRun, kIfVersion, kAuthor},
+     .columns = {{"change", "CHANGE"}}},
+
+    {.name = "token delete",
+     .group = Group::security,
+     .description = "Deletes an API token on both nodes, and ends its streams.",
+     .effect = Effect::configures,
+     .response = Response::rows,
+     .arguments = {kApiTokenName, kDryRun, kIfVersion, kAuthor},
+     .columns = {{"change", "CHANGE"}}},
 };
+
+constexpr char kConfigResponses[] = R"schemas(
+config reload, config set, config unset, config rollback, tls set: Change
+
+config show:
+  key: text The name of the setting.
+  value: text The current value.
+  default: text The default value.
+  changed: boolean Whether the two differ.
+  overrides?: text The place, such as FILE:LINE, where this node sets another value in vain.
+  values?: [text] Each value of a setting that can be repeated.
+  description: text The explanation from the manual.
+  allowed: text The allowed values, for people.
+  choices?: [text] The allowed values, if they are a few words.
+  scope: (shared|pair|node) Whether it is in the log, needed alike on both nodes, or node-local.
+  needs_restart: boolean Whether a new value takes effect only after a restart.
+  managed: boolean Whether an environment variable owns this shared setting.
+  editable: boolean Whether config set can change it.
+  reason?: text Where to change it, if it is not editable.
+  hidden?: boolean Whether a part of the value is left out, because it may be a secret.
+
+config version:
+  version: integer The number of the current version, for the argument if_version.
+  managed: [text] The items in config.managed, which commands cannot change.
+
+config diff: object | Note
+  item: text The name of the item, such as passwd.
+  state: text How this node's file relates to the current version.
+  change: text One line of the difference, for people.
+
+config history: object | Change
+  version: integer The number of the version.
+  at
+  author: text Who made the change.
+  change: text A summary of the change.
+
+tls list:
+  listener: text The listener that uses the certificate.
+  certificate: text The path of the certificate.
+  key: text The path of its private key.
+  expires_at: time When the certificate expires.
+  lifetime_s?: seconds The length of its period of validity.
+  valid: boolean Whether the certificate is within its period of validity.
+  port: integer The listener's port.
+  subject: text The subject, as in RFC 2253.
+  names: [text] The host names and IP addresses for which it is valid.
+  issuer: text The subject of the CA that has signed it.
+  fingerprint: text Its SHA-256 hash, in hexadecimal digits with colons.
+  has_ca: boolean Whether the file includes the root CA, which tls ca returns.
+  warnings: [text] Problems with the listener's files, such as an incomplete chain.
+  item?: text The name of the shared file, such as 8883.cert. Without it, tls set has no effect.
+  managed?: text Where to change the certificate, if config.managed lists it.
+
+tls ca:
+  listener: text The listener whose certificate this CA has signed.
+  subject: text The subject of the CA.
+  fingerprint: text The SHA-256 hash of its certificate.
+  pem: text The certificate of the CA.
+
+admin add, admin set, admin delete, token add, token delete: AccountsChange
+
+admin list:
+  name: text The name of the account.
+  role: (viewer|operator|admin) Its rights.
+  changed_at: time When its password or role was last set.
+
+token list:
+  name: text The name of the token.
+  role: (viewer|operator|admin) Its rights.
+  created_at: time When the token was created.
+  expires_at?: time When the token expires, if it does.
+  author: text Who created the token.
+
+log level:
+  level: text The current level, such as info.
+)schemas";
 
 }  // namespace
 
-std::span<const Command> config_commands() {
-  return kConfigCommands;
+TablePart config_commands() {
+  return {kConfigCommands, kConfigResponses};
 }
 
 }  // namespace tandemq::command_table

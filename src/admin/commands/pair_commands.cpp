@@ -1,4 +1,5 @@
-// The commands that set up a pair, change it, and move the primary role.
+// The commands that set up a pair, change it, and move the primary role, and those for diverged
+// data, which one node had and the new primary lacks.
 #include "admin/commands/command_table.hpp"
 
 namespace tandemq::command_table {
@@ -30,6 +31,10 @@ constexpr Columns kWitnessColumns = {
     {"problem", "problem"},     {"term", "term", Show::count},
     {"primary", "primary"},     {"insync", "in sync"},
     {"released", "released"},   {"address", "address"}};
+
+constexpr CommandArgument kTailName = word("name", "A name from 'diverged list'.");
+constexpr CommandArgument kOpenTailName =
+    optional(word("name", "A name from 'diverged list' (default: all that are open)."));
 
 constexpr Command kPairCommands[] = {
     {.name = "drill",
@@ -369,12 +374,171 @@ constexpr Command kPairCommands[] = {
      .effect = Effect::configures,
      .place = Place::node,
      .columns = kWitnessColumns},
+
+    {.name = "diverged list",
+     .group = Group::failover,
+     .description =
+         "Lists diverged data, which only one node had when the other took over. This is the "
+         "end of its log, or all its data before a full sync. It is kept until you delete it.",
+     .effect = Effect::reads,
+     .place = Place::node,
+     .response = Response::rows,
+     .arguments = {flag("all", "Also list records that were never acknowledged.")},
+     .columns = {{"name", "NAME"},
+                 {"node", "NODE"},
+                 {"state", "STATE"},
+                 {"contents", "CONTENTS"},
+                 {"term", "TERM"},
+                 {"first_lsn", "FIRST RECORD"},
+                 {"last_lsn", "LAST RECORD"},
+                 {"records", "RECORDS", Show::count},
+                 {"messages", "MESSAGES", Show::count},
+                 {"bytes", "SIZE", Show::bytes},
+                 {"first_at", "FROM", Show::time},
+                 {"last_at", "UNTIL", Show::time},
+                 {"damage", "DAMAGE"}}},
+
+    {.name = "diverged show",
+     .group = Group::failover,
+     .description = "Shows the messages and other changes in diverged data. For a full copy, it "
+                    "shows only the retained messages. Run it on the node that has the data.",
+     .effect = Effect::reads_sensitive,
+     .place = Place::node,
+     .response = Response::rows,
+     .arguments = {kTailName, flag("messages", "Only the messages.")},
+     .columns = {{"lsn", "RECORD"},
+                 {"at", "TIME", Show::time},
+                 {"type", "TYPE"},
+                 {"client", "CLIENT"},
+                 {"message", "MESSAGE"},
+                 {"topic", "TOPIC"},
+                 {"qos", "QOS"},
+                 {"retain", "RETAIN"},
+                 {"detail", "DETAIL"},
+                 {"payload", "PAYLOAD", Show::payload}}},
+
+    {.name = "diverged replay",
+     .group = Group::failover,
+     .description =
+         "Delivers the messages in diverged data to the sessions that still waited for them. They "
+         "arrive after newer messages. Wills are left out, and Sparkplug nodes are asked for a "
+         "rebirth instead. The primary's retained values, users and rules stay, and the "
+         "differences are listed. Run it on either node; if it is interrupted, run it again.",
+     .effect = Effect::configures,
+     .place = Place::node,
+     .response = Response::live,
+     .arguments = {kOpenTailName},
+     .columns = {{"published", "PUBLISHED", Show::count},
+                 {"no_subscriber", "TO NO SUBSCRIBER", Show::count},
+                 {"skipped", "SKIPPED", Show::count},
+                 {"sessions", "RESTORED SESSIONS", Show::count},
+                 {"rebirths", "REBIRTHS", Show::count},
+                 {"reasons", "REASONS"},
+                 {"differences", "DIFFERENCES"}}},
+
+    {.name = "diverged deliver",
+     .group = Group::internal,
+     .description = "Used by 'diverged replay' to send a page of messages to the primary.",
+     .effect = Effect::grants_access,
+     .arguments = {text("payload", "The messages."),
+                   text("payload_base64", "The same, in base64.")},
+     .columns = {{"published", "published", Show::count}}},
+
+    {.name = "diverged dismiss",
+     .group = Group::failover,
+     .description = "Ends the problem set_aside without a replay. The data are kept.",
+     .effect = Effect::configures,
+     .place = Place::node,
+     .arguments = {kOpenTailName},
+     .columns = {{"dismissed", "dismissed", Show::count}}},
+
+    {.name = "diverged delete",
+     .group = Group::failover,
+     .description = "Deletes diverged data.",
+     .effect = Effect::configures,
+     .place = Place::node,
+     .arguments = {kTailName, kAcceptHarm},
+     .columns = {{"deleted", "deleted"}}},
 };
+
+constexpr char kPairResponses[] = R"schemas(
+witness init: Witness
+
+verify:
+  verdict: (equal|different) The result of the comparison.
+  first_lsn: integer The position in the log at which the comparison began.
+  last_lsn: integer The position in the log at which the comparison ended.
+  parts: integer The number of parts that were compared.
+  sessions: integer The session id below which sessions were compared.
+  local_digest: text The primary's digest, in hexadecimal.
+  peer_digest: text The standby's digest, in hexadecimal.
+  reason: text What differs. It is empty if nothing does.
+
+promote:
+  ...NodeState
+  found: text The data that the node had before.
+  next?: text What to do next.
+
+demote:
+  role: (standby) The node's new role.
+
+switchover:
+  from: text The old primary.
+  to: text The new primary.
+  term, lsn
+  took_ms: ms The duration of the switchover.
+
+fence:
+  succeeded: boolean Whether failover.fence_command succeeded.
+  outcome: text How the command ended.
+  output: [text] The lines that the command printed.
+
+vip list:
+  address: text The virtual IP address.
+  connections: integer The number of MQTT connections to that address.
+  from: text Up to ten of the clients' addresses, separated by spaces.
+
+diverged list:
+  name: text The name for the other 'diverged' commands.
+  node: text The node that has the data.
+  state: (kept|unacknowledged|open|replayed|dismissed) Data that are open are a problem.
+  contents: (everything|the end of the log) What was set aside.
+  term, first_lsn, last_lsn
+  records: integer The number of records.
+  messages: integer The number of messages.
+  bytes: bytes The size of the file.
+  first_at?: time The time of the first record.
+  last_at: time The time of the last record.
+  damage?: text Why a part cannot be read.
+
+diverged show:
+  lsn, at
+  type: text The kind of change, such as "message" or "subscribed".
+  client?, message?, topic?, qos?, retain?, expires_at?
+  payload: payload The payload of a message or will.
+  due_at?: time When a will is due.
+  detail?: text Further details, for people.
+
+diverged replay:
+  published: integer The number of messages published.
+  no_subscriber: integer The number of those that had no subscriber.
+  skipped: integer The number of messages skipped.
+  sessions?: integer The number of sessions that were restored on the primary.
+  rebirths?: integer The number of Sparkplug edge nodes that were asked for a rebirth.
+  reasons?: {integer} What was left out, and how often.
+  differences?: [text] The first 50 changes to settings and retained values that stay undone.
+
+diverged dismiss:
+  dismissed: integer The number of entries that were dismissed.
+
+diverged delete:
+  deleted: text The name of the deleted data.
+)schemas";
 
 }  // namespace
 
-std::span<const Command> pair_commands() {
-  return kPairCommands;
+TablePart pair_commands() {
+  return {kPairCommands, kPairResponses};
 }
 
 }  // namespace tandemq::command_table

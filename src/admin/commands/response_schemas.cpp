@@ -165,15 +165,6 @@ ResponseSchemas parse_response_schemas(std::string_view declarations) {
   return SchemaParser(declarations).parse();
 }
 
-ResponseSchemas response_schemas() {
-  using namespace command_table;
-  std::string all;
-  for (const char* part :
-       {kSharedResponses, kNodeResponses, kPairResponses, kClientResponses, kConfigResponses})
-    all += part;
-  return parse_response_schemas(all);
-}
-
 Json schema_reference(std::string_view type) {
   return {{"$ref", fmt::format("#/components/schemas/{}", type)}};
 }

@@ -1,5 +1,6 @@
 // response_schemas: the fields of each command's response, for the OpenAPI file. They are declared
-// as text in *_responses.cpp, and converted to JSON Schema 2020-12 here. Pure; any thread.
+// as text in *_commands.cpp, with the shared types in command_table.cpp, and converted to JSON
+// Schema 2020-12 here. Pure; any thread.
 //
 //   Queue:                              A name with a capital declares a type for other entries.
 //     client, user?                     Fields of the entry "common". '?' makes a field optional.
@@ -38,13 +39,4 @@ ResponseSchemas parse_response_schemas(std::string_view declarations);
 // Returns a schema that refers to a declared type, at its place in an OpenAPI document.
 Json schema_reference(std::string_view type);
 
-namespace command_table {
-
-extern const char kSharedResponses[];
-extern const char kNodeResponses[];
-extern const char kPairResponses[];
-extern const char kClientResponses[];
-extern const char kConfigResponses[];
-
-}  // namespace command_table
 }  // namespace tandemq

@@ -264,10 +264,101 @@ constexpr Command kStoreCommands[] = {
      .columns = kImportColumns},
 };
 
+constexpr char kStoreResponses[] = R"schemas(
+store info:
+  first_lsn, last_lsn
+  log_bytes: bytes The size of the log.
+  tables_at: integer The position in the log up to which the tables are current.
+  tables: {object} The tables, by name.
+    rows: integer The estimated number of rows, each of which may hold many items.
+    bytes: bytes The estimated size.
+  counts?: object The exact contents. A primary includes those of non-persistent sessions.
+    sessions: integer The number of sessions.
+    subscriptions: integer The number of subscriptions.
+    messages: integer The number of stored messages, each of which may be in many queues.
+    queued: integer The number of messages that wait in queues.
+    inflight: integer The number of deliveries that were sent and not acknowledged.
+    retained: integer The number of retained messages.
+    wills: integer The number of wills.
+  store_bytes: bytes The size of the store on the disk.
+  disk_free_bytes?: bytes The free disk space.
+  archived?: integer The position up to which the log is archived.
+  disk_low?: boolean Whether disk space is low. Primary only.
+  memory?: object The messages that the broker holds. Primary only.
+    bodies: integer Their number.
+    bodies_bytes: bytes The size of those in memory.
+
+backup status:
+  node
+  connected: boolean False if this is the last report of a node that is away.
+  state: (ok|pending|failed|overdue|unscheduled|container|unknown) The state of its backups.
+  reason?: text Why the last backup has failed, or why its result is unknown.
+  attempted_at?: time When the last backup began, or when the schedule was set.
+  succeeded_at?: time When the last successful backup began.
+  bytes?: bytes The size of that backup.
+  directory?: text The directory of the backups.
+  keep?: text The days, weeks and months to keep, such as 7d,4w.
+
+backup download:
+  state: (copying|ready|sending|done) The stage of the download.
+  progress?: text While copying, the current step.
+  url?: text When ready, the path to GET from this node while this response is still open.
+  file?: text When ready, a name for the file.
+  bytes?: bytes The size of the file.
+  sent?: bytes The part that has been sent.
+
+ExportHeader:
+  type: (header) The type of the line.
+  format: integer The version of the format.
+  source: text The program that wrote the export.
+  exported_at?: time When the export began.
+ExportSession:
+  type: (session) The type of the line.
+  client, user, expiry_s
+  opened_at?: time When the session began.
+  suspended_at?: time When the client went offline.
+  incoming: [integer] The packet ids of the QoS 2 messages that the client has not released.
+  incoming_digests?: [integer] A digest for each of these messages.
+ExportSubscription:
+  type: (subscription) The type of the line.
+  client, filter, qos, no_local, retain_as_published, retain_handling
+  identifier: integer The Subscription Identifier, or 0.
+  retained_owed?: boolean True if retained messages remain to be sent.
+  retained_from?: text The topic at which they continue.
+ExportContent:
+  topic, qos, retain
+  payload: payload The payload.
+  properties?: {any} The MQTT 5 properties; see docs/reference/export-format.md.
+  properties_base64?: text The encoded properties, if 'properties' cannot express them.
+ExportMessage:
+  type: (message) The type of the line.
+  id: integer The number by which later lines refer to the message.
+  ...ExportContent
+  published_at?, expires_at?, publisher
+ExportQueued:
+  type: (queued) The type of the line.
+  client, message?, qos, retain, packet_id?
+  released: boolean Whether the client has confirmed this QoS 2 message with PUBREC.
+  identifiers: [integer] The Subscription Identifiers.
+  share?: text The number of the shared subscription, in decimal digits.
+ExportRetained:
+  type: (retained) The type of the line.
+  message
+ExportWill:
+  type: (will) The type of the line.
+  client, user
+  delay_s: seconds The Will Delay Interval.
+  message_expiry_s?: seconds The Message Expiry Interval.
+  at?: time When the will is due.
+  ...ExportContent
+ExportOfSession: ExportSession | ExportSubscription | ExportQueued | ExportWill
+export: ExportHeader | ExportOfSession | ExportMessage | ExportRetained | Omitted
+)schemas";
+
 }  // namespace
 
-std::span<const Command> store_commands() {
-  return kStoreCommands;
+TablePart store_commands() {
+  return {kStoreCommands, kStoreResponses};
 }
 
 }  // namespace tandemq::command_table

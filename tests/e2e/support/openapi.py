@@ -211,4 +211,4 @@ def take_report(test):
             file.write("".join(f"{one}\t{test}\n" for one in found))
         return None
     return "\n".join(["Responses differ from docs/openapi.json. Correct "
-                      "src/admin/commands/*_responses.cpp, and run 'make docs':", *found])
+                      "src/admin/commands/*_commands.cpp, and run 'make docs':", *found])
