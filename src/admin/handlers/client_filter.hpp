@@ -1,4 +1,4 @@
-// client_filter: selects and sorts the rows of `clients list` and `queue list`. Plain values.
+// client_filter: selects and sorts the rows of `clients list` and its forms. Plain values.
 // accepts() reads the broker's state, so it runs on the core thread.
 #pragma once
 

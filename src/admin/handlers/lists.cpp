@@ -119,23 +119,6 @@ Result<RowSource> list_subscriptions(const AdminContext& admin, const Json& argu
                                    });
 }
 
-Result<RowSource> list_sessions(const AdminContext& admin, const Json& arguments) {
-  if (!arguments.contains("idle"))
-    return pages<SessionCursor>(admin.runner, limit_of(arguments), &tandemq::list_sessions);
-  const auto idle = parse_age(arguments.value("idle", std::string()));
-  if (!idle) return tl::unexpected(idle.error());
-  const auto now = ask(admin.runner, [](Primary&, Instant at) { return at; });
-  if (!now) return tl::unexpected(now.error());
-  return pages<SessionCursor>(
-      admin.runner, limit_of(arguments),
-      [before = *now - *idle](const BrokerContext& context, SessionCursor& cursor) {
-        auto sessions = tandemq::list_sessions(context, cursor);
-        std::erase_if(sessions,
-                      [&](const SessionReport& one) { return one.suspended_at > before; });
-        return sessions;
-      });
-}
-
 // Maps a column heading to its JSON key. --sort accepts both.
 std::string key_of_heading(const std::string& word) {
   constexpr std::pair<std::string_view, const char*> kKeys[] = {{"published", "received"},
@@ -148,13 +131,10 @@ std::string key_of_heading(const std::string& word) {
   return word;
 }
 
-// Returns the first rows in order, if the arguments or `default_column` name a column to sort by.
-// Otherwise returns `source` itself.
-RowSource in_order(RowSource source, const Json& arguments, const std::string& default_column) {
+// Returns the first rows of `source` in the order of `column`.
+RowSource in_order(RowSource source, const Json& arguments, const std::string& column) {
   constexpr std::uint64_t kDefaultTopCount = 20;
   constexpr std::uint64_t kTopMax = 10'000;
-  const std::string column = key_of_heading(arguments.value("sort", default_column));
-  if (column.empty()) return source;
   const std::uint64_t rows_max = arguments.value("limit", kDefaultTopCount);
   const auto top = std::make_shared<TopRows>(column, std::min(rows_max, kTopMax),
                                              arguments.value("reverse", false));
@@ -170,47 +150,73 @@ RowSource in_order(RowSource source, const Json& arguments, const std::string& d
   };
 }
 
-Result<RowSource> list_clients(const AdminContext& admin, const Json& arguments) {
-  const auto filter = ClientFilter::from(arguments);
+// Works like pages(), and applies --limit, --sort and --reverse. The rows stay unsorted if neither
+// the arguments nor `default_column` name a column.
+template <class Cursor, class List, class Keeps = AcceptAll>
+RowSource sorted_pages(Runner& runner, const Json& arguments, const std::string& default_column,
+                       List list, Keeps keeps = {}) {
+  const std::string column = key_of_heading(arguments.value("sort", default_column));
+  if (column.empty()) return pages<Cursor>(runner, limit_of(arguments), list, keeps);
+  return in_order(pages<Cursor>(runner, UINT64_MAX, list, keeps), arguments, column);
+}
+
+// Lists the items that `match(context, cursor, filter, now)` returns on the core thread. `now` is
+// the time when the list began.
+template <class Match>
+Result<RowSource> list_matching(Runner& runner, const Json& arguments,
+                                const Result<ClientFilter>& filter, Match match,
+                                const std::string& default_column = {}) {
   if (!filter) return tl::unexpected(filter.error());
-  const auto now = ask(admin.runner, [](Primary&, Instant at) { return at; });
+  const auto now = ask(runner, [](Primary&, Instant at) { return at; });
   if (!now) return tl::unexpected(now.error());
-  const bool sorts = arguments.contains("sort");
-  return in_order(pages<SessionCursor>(admin.runner, sorts ? UINT64_MAX : limit_of(arguments),
-                                       [filter = *filter, now = *now](const BrokerContext& context,
-                                                                      SessionCursor& cursor) {
-                                         auto clients = tandemq::list_clients(context, cursor);
-                                         std::erase_if(clients, [&](const ClientReport& one) {
-                                           return !filter.accepts(context, one, now);
-                                         });
-                                         return clients;
-                                       }),
-                  arguments, "");
+  const auto next_page = [match, filter, now](const BrokerContext& context, SessionCursor& cursor) {
+    return match(context, cursor, *filter, *now);
+  };
+  return sorted_pages<SessionCursor>(runner, arguments, default_column, next_page);
+}
+
+Result<RowSource> list_clients(const AdminContext& admin, const Json& arguments) {
+  const auto match = [](const BrokerContext& context, SessionCursor& cursor,
+                        const ClientFilter& filter, Instant now) {
+    auto clients = tandemq::list_clients(context, cursor);
+    std::erase_if(
+        clients, [&](const ClientReport& client) { return !filter.accepts(context, client, now); });
+    return clients;
+  };
+  return list_matching(admin.runner, arguments, ClientFilter::from(arguments), match);
+}
+
+Result<RowSource> list_sessions(const AdminContext& admin, const Json& arguments) {
+  if (!arguments.contains("idle"))
+    return pages<SessionCursor>(admin.runner, limit_of(arguments), &tandemq::list_sessions);
+  const auto match = [](const BrokerContext& context, SessionCursor& cursor,
+                        const ClientFilter& filter, Instant now) {
+    auto sessions = tandemq::list_sessions(context, cursor);
+    std::erase_if(sessions, [&](const SessionReport& session) {
+      return session.suspended_at > now - filter.idle;
+    });
+    return sessions;
+  };
+  return list_matching(admin.runner, arguments, ClientFilter::from(arguments), match);
 }
 
 // Lists the clients with messages that are queued or in flight.
 Result<RowSource> list_queues(const AdminContext& admin, const Json& arguments) {
-  auto filter = ClientFilter::from(arguments);
-  if (!filter) return tl::unexpected(filter.error());
-  if (!filter->address.empty()) {
+  auto wanted = ClientFilter::from(arguments);
+  if (wanted && !wanted->address.empty()) {
     const auto visits = read_last_visits(admin);
     if (!visits) return tl::unexpected(visits.error());
-    filter->visits = *visits;
+    wanted->visits = *visits;
   }
-  const auto now = ask(admin.runner, [](Primary&, Instant at) { return at; });
-  if (!now) return tl::unexpected(now.error());
-  return in_order(
-      pages<SessionCursor>(
-          admin.runner, UINT64_MAX,
-          [filter = *filter, now = *now](const BrokerContext& context, SessionCursor& cursor) {
-            std::vector<QueueReport> queues;
-            for (const auto& one : tandemq::list_sessions(context, cursor))
-              if (one.inflight_count + one.queued_count > 0 && filter.accepts(context, one, now))
-                queues.push_back(
-                    inspect_queue(context, *context.state.find_session(one.client_id), now));
-            return queues;
-          }),
-      arguments, "total");
+  const auto match = [](const BrokerContext& context, SessionCursor& cursor,
+                        const ClientFilter& filter, Instant now) {
+    std::vector<QueueReport> queues;
+    for (const auto& one : tandemq::list_sessions(context, cursor))
+      if (one.inflight_count + one.queued_count > 0 && filter.accepts(context, one, now))
+        queues.push_back(inspect_queue(context, *context.state.find_session(one.client_id), now));
+    return queues;
+  };
+  return list_matching(admin.runner, arguments, wanted, match, "total");
 }
 
 Result<RowSource> list_retained(const AdminContext& admin, const Json& arguments) {
@@ -262,13 +268,12 @@ Result<RowSource> list_devices(const AdminContext& admin, const Json& arguments)
   };
   if (arguments.value("reverse", false) && !arguments.contains("sort"))
     return failure("--reverse needs --sort.");
-  const std::uint64_t limit = arguments.contains("sort") ? UINT64_MAX : limit_of(arguments);
   const auto visits = read_last_visits(admin);
   if (!visits) return tl::unexpected(visits.error());
   const auto list = [known = *visits](const BrokerContext& context, DeviceCursor& cursor) {
     return tandemq::list_devices(context, *known, cursor);
   };
-  return in_order(pages<DeviceCursor>(admin.runner, limit, list, keeps), arguments, "");
+  return sorted_pages<DeviceCursor>(admin.runner, arguments, "", list, keeps);
 }
 
 // Returns a row for each client whose id contains `text`, and that was refused or whose session has
