@@ -1,12 +1,12 @@
 // Handlers for `bridge ...`, the links to other sites.
 #include "admin/handlers/ask.hpp"
-#include "admin/handlers/bridge_edits.hpp"
 #include "admin/handlers/config_edit.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
+#include "bridge/bridge_settings.hpp"
 #include "bridge/bridge_tester.hpp"
 #include "bridge/bridge_text.hpp"
 #include "bridge/bridge_topics.hpp"
@@ -15,14 +15,18 @@
 #include "broker/operate.hpp"
 #include "net/bridge_session.hpp"
 #include "os/entropy.hpp"
+#include "settings/managed_items.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <future>
 #include <optional>
+#include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 namespace tandemq {
 namespace {
@@ -32,6 +36,10 @@ constexpr Seconds kStandbyTestTimeout = 60s;  // The standby may wait for severa
 
 Instant steady_now() {
   return to_instant(std::chrono::steady_clock::now());
+}
+
+std::string client_id_of(const std::string& bridge) {
+  return std::string(kBridgePrefix) + bridge;
 }
 
 Json to_json(const BridgeReport& report) {
@@ -65,7 +73,7 @@ std::vector<Json> stopped_bridges(Primary& primary, Instant) {
   const State& state = primary.broker().state();
   std::vector<Json> rows;
   for (const auto& [name, bridge] : state.bridges())
-    if (const Session* const session = state.find_session(std::string(kBridgePrefix) + name);
+    if (const Session* const session = state.find_session(client_id_of(name));
         session != nullptr && bridge.settings.empty())
       rows.push_back({{"name", name},
                       {"state", "stopped"},
@@ -92,6 +100,96 @@ Result<RowSource> list_bridges(const AdminContext& admin, const Json& arguments)
   return single_page(std::move(rows));
 }
 
+// ---------------------------------------------------------------- the item `bridges`
+
+constexpr const char* kNoBridgeText = "The settings are missing: give --file or --text.";
+
+struct StoredBridges {
+  std::string text;
+  std::vector<BridgeSettings> bridges;  // Empty if this version of tandemq cannot parse the text.
+};
+
+// Returns the settings of all bridges in the State, in the format of the item.
+std::string active_bridges_text(Primary& primary, Instant) {
+  std::string text;
+  for (const auto& entry : primary.broker().state().bridges()) text += entry.second.settings;
+  return text;
+}
+
+// `active` stands in for an item that the version lacks; see LocalCopies::review().
+Result<StoredBridges> stored_bridges(const ConfigView& view, const std::string& active = {}) {
+  return view.item(kBridgesItem).map([&](const ItemContent& content) {
+    StoredBridges stored{content ? *content : "", {}};
+    if (view.history.item(kBridgesItem) == nullptr) stored.text = active;
+    if (auto parsed = parse_bridges(stored.text, "", view.active.cluster_id))
+      stored.bridges = std::move(*parsed);
+    return stored;
+  });
+}
+
+// Returns the new text of the item.
+using BridgesEditor = std::function<Result<std::string>(const ConfigView&, const StoredBridges&)>;
+
+Result<std::vector<Json>> edit_bridges(const AdminContext& admin, const Json& arguments,
+                                       BridgesEditor editor) {
+  const auto active = ask(admin.runner, active_bridges_text);
+  if (!active) return tl::unexpected(active.error());
+  const auto edit = [rewrite = std::move(editor),
+                     running = *active](const ConfigView& view) -> Result<ConfigEdits> {
+    if (const std::string note = owner_note(*view.own, kBridgesItem); !note.empty())
+      return failure(note);
+    const auto stored = stored_bridges(view, running);
+    if (!stored) return tl::unexpected(stored.error());
+    return rewrite(view, *stored).map([](std::string text) {
+      return ConfigEdits{{{std::string(kBridgesItem), make_content(std::move(text))}}};
+    });
+  };
+  return edit_config(admin, arguments, edit);
+}
+
+// Returns the bridge in the argument "text", as parse_bridge_draft() checks and completes it.
+Result<BridgeSettings> bridge_draft_of(const ConfigView& view, const Json& arguments) {
+  if (!arguments.contains("text")) return failure(kNoBridgeText);
+  return stored_bridges(view).and_then([&](const StoredBridges& stored) {
+    return parse_bridge_draft(text_of(arguments, "text"), view.active.cluster_id, stored.bridges);
+  });
+}
+
+// Runs `bridge apply`.
+Result<RowSource> apply_bridges(const AdminContext& admin, const Json& arguments) {
+  if (!arguments.contains("text"))
+    return failure("'config apply --bridges' needs the text of the file.");
+  const auto edit = [arguments](const ConfigView& view, const StoredBridges& stored) {
+    return with_stored_secrets(text_of(arguments, "text"), text_of(arguments, "file"),
+                               view.active.cluster_id, stored.bridges);
+  };
+  return edit_bridges(admin, arguments, edit).map(single_page);
+}
+
+// Runs `bridge set`.
+Result<RowSource> set_bridge(const AdminContext& admin, const Json& arguments) {
+  const auto edit = [arguments](const ConfigView& view,
+                                const StoredBridges& stored) -> Result<std::string> {
+    const auto draft = bridge_draft_of(view, arguments);
+    if (!draft) return tl::unexpected(draft.error());
+    const auto old = std::ranges::find(stored.bridges, draft->name, &BridgeSettings::name);
+    if (old != stored.bridges.end() && arguments.value("create", false))
+      return failure("A bridge with the name '{}' exists already.", draft->name);
+    if (old != stored.bridges.end() && old->text == draft->text) return stored.text;
+    return with_bridge(stored.text, draft->name, draft->text);
+  };
+  return edit_bridges(admin, arguments, edit).map(single_page);
+}
+
+// Commits a version without this bridge, which stops the bridge and keeps its queue.
+Result<void> remove_bridge_settings(const AdminContext& admin, const std::string& name,
+                                    const Json& arguments) {
+  const auto edit = [name](const ConfigView&, const StoredBridges& stored) {
+    return Result<std::string>(with_bridge(stored.text, name, ""));
+  };
+  return edit_bridges(admin, arguments, edit).map([](const std::vector<Json>&) {});
+}
+
 // ---------------------------------------------------------------- bridge test
 
 Result<std::vector<BridgeSettings>> bridge_settings(const AdminContext& admin) {
@@ -102,8 +200,7 @@ Result<std::vector<BridgeSettings>> bridge_settings(const AdminContext& admin) {
 Result<BridgeSettings> find_bridge(const AdminContext& admin, const std::string& name) {
   auto all = bridge_settings(admin);
   if (!all) return tl::unexpected(std::move(all.error()));
-  const auto found = std::find_if(all->begin(), all->end(),
-                                  [&](const BridgeSettings& one) { return one.name == name; });
+  const auto found = std::ranges::find(*all, name, &BridgeSettings::name);
   if (found != all->end()) return std::move(*found);
   std::string names;
   for (const BridgeSettings& one : *all) names += (names.empty() ? " It has " : ", ") + one.name;
@@ -133,10 +230,10 @@ Result<bool> is_connected_here(const AdminContext& admin, const std::string& cli
 // Streams this node's test, then the standby's.
 class BridgeTest {
  public:
-  BridgeTest(const AdminContext& admin, BridgeSettings settings, std::string node,
-             std::string test_topic, bool is_draft)
+  BridgeTest(const AdminContext& admin, BridgeSettings settings, std::string test_topic,
+             bool is_draft)
       : name_(settings.name),
-        node_(std::move(node)),
+        node_(admin.node_id),
         standby_(test_from_standby(admin, is_draft)),
         trial_(io_, std::move(settings), BridgeTester::Depth::all, steady_now,
                std::move(test_topic),
@@ -206,8 +303,7 @@ Result<RowSource> test_bridge(const AdminContext& admin, const Json& arguments) 
     return failure(
         "--publish needs a topic name without wildcards, such as --publish=test/{}, not '{}'.",
         settings->name, excerpt(test_topic));
-  const auto test =
-      std::make_shared<BridgeTest>(admin, std::move(*settings), admin.node_id, test_topic, false);
+  const auto test = std::make_shared<BridgeTest>(admin, std::move(*settings), test_topic, false);
   return RowSource([test](std::vector<Json>& rows) { return test->next(rows); });
 }
 
@@ -215,15 +311,11 @@ Result<RowSource> try_bridge(const AdminContext& admin, const Json& arguments) {
   auto draft = read_config(admin).and_then(
       [&](const ConfigView& view) { return bridge_draft_of(view, arguments); });
   if (!draft) return tl::unexpected(std::move(draft.error()));
-  const auto test = std::make_shared<BridgeTest>(admin, std::move(*draft), admin.node_id, "", true);
+  const auto test = std::make_shared<BridgeTest>(admin, std::move(*draft), "", true);
   return RowSource([test](std::vector<Json>& rows) { return test->next(rows); });
 }
 
 // ---------------------------------------------------------------- what an operator does
-
-std::string client_id_of(const std::string& bridge) {
-  return std::string(kBridgePrefix) + bridge;
-}
 
 Result<RowSource> show_bridge_settings(const AdminContext& admin, const Json&) {
   const auto bridges = bridge_settings(admin);
