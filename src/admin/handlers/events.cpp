@@ -1,5 +1,4 @@
 // The handler of `events`, the general view of the timeline. It works in either role.
-#include "admin/handlers/client_search.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/timeline_query.hpp"
 #include "base/excerpt.hpp"

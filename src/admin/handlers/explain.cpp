@@ -1,9 +1,10 @@
-// The handler of `explain`. It turns the events of explain_sources.hpp and the present state of the
-// broker into rows and notes.
+// The handler of `explain`. It turns past events and the present state of the broker into rows and
+// notes. The events have three sources: the History of recent packets, the log and the timeline.
+// The core thread supplies the History page by page, and the others are read on the request's
+// thread. All times are log time.
 #include "diagnostics/explain.hpp"
 #include "admin/handlers/ask.hpp"
-#include "admin/handlers/client_search.hpp"
-#include "admin/handlers/explain_sources.hpp"
+#include "admin/handlers/client_filter.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/timeline_query.hpp"
 #include "base/excerpt.hpp"
@@ -14,19 +15,294 @@
 #include "base/text.hpp"
 #include "core/clock.hpp"
 #include "diagnostics/problem_watch.hpp"
+#include "diagnostics/topic_trail.hpp"
+#include "timeline/entry.hpp"
 #include "topic/name.hpp"
+#include "topic/near_miss.hpp"
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <iterator>
+#include <map>
+#include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace tandemq {
 namespace {
 
+struct ExplainQuery {
+  std::string client_id;  // Empty for all clients.
+  std::string topic;      // Empty for all topics.
+  Instant since;
+  Instant until = Instant::never();
+  std::size_t rows_max = 0;
+};
+
+// The range that was searched, so that an empty result is not misread. A time is never() if
+// nothing was read from its source.
+struct SearchRange {
+  Instant events_since = Instant::never();
+  Instant records_since = Instant::never();
+  Instant timeline_since = Instant::never();
+  std::vector<std::string> gaps;  // Sentences about events that may be missing.
+};
+
+struct TopicRows {
+  std::vector<HistoryRow> rows;  // Oldest first.
+  Instant last_logged;           // The time of the topic's last message in the log, or zero.
+};
+
+constexpr std::size_t kEventPage = 4'000;          // Events scanned per call to the core.
+constexpr std::size_t kRecordPage = 500;           // Records per read.
+constexpr std::uint64_t kRecordsRead = 200'000;    // Only this many of the newest records
+constexpr std::uint64_t kBytesRead = 256'000'000;  // are read, up to about this size.
+constexpr std::size_t kEntriesRead = 10'000;
+
+bool is_outside(const ExplainQuery& query, const HistoryRow& row) {
+  return std::max(row.at, row.last) < query.since || row.at > query.until;
+}
+
+void add_gap(SearchRange& range, std::string note) {
+  if (std::find(range.gaps.begin(), range.gaps.end(), note) == range.gaps.end())
+    range.gaps.push_back(std::move(note));
+}
+
+// Returns the client's events, newest first.
+Result<std::vector<HistoryRow>> read_events(Runner& runner, const ExplainQuery& query,
+                                            HistoryCursor cursor, SearchRange& range) {
+  std::vector<HistoryRow> rows;
+  bool more = !cursor.done;
+  while (more && rows.size() <= query.rows_max) {
+    auto page = ask(runner, [cursor](Primary& primary, Instant) {
+      const BrokerContext& context = std::as_const(primary.broker()).context();
+      HistoryCursor next = cursor;
+      auto found = context.telemetry.history.page(next, kEventPage, primary.effects().next_lsn);
+      return std::pair(std::move(found), std::move(next));
+    });
+    if (!page) return tl::unexpected(page.error());
+    cursor = std::move(page->second);
+    range.events_since = cursor.oldest;
+    more = !cursor.done && cursor.oldest >= query.since;
+    for (HistoryRow& row : page->first)
+      if (row.at <= query.until) rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
+// Returns the time of the first record at or after `lsn`, if there is one.
+std::optional<Instant> sealed_at(const Store& store, Lsn lsn) {
+  std::optional<Instant> at;
+  const auto read = store.read(lsn, [&](Lsn, ByteView bytes) {
+    if (const auto record = open_record(bytes)) at = record->at;
+    return !at;
+  });
+  return read ? at : std::nullopt;
+}
+
+// Returns the first record before `last` that was sealed at or after `since`, or else `last`. Times
+// in the log never decrease.
+Lsn first_since(const Store& store, Lsn first, Lsn last, Instant since) {
+  while (first < last) {
+    const Lsn middle = first + (last - first) / 2;
+    const auto at = sealed_at(store, middle);
+    if (at && *at < since) {
+      first = middle + 1;
+    } else {
+      last = middle;
+    }
+  }
+  return first;
+}
+
+// Reads the next records without decoding them: an in-memory store blocks writes while it is read.
+std::vector<std::string> read_records(const Store& store, Lsn from) {
+  std::vector<std::string> records;
+  const auto read = store.read(from, [&](Lsn, ByteView bytes) {
+    records.emplace_back(bytes);
+    return records.size() < kRecordPage;
+  });
+  static_cast<void>(read);  // The caller notices that records are missing.
+  return records;
+}
+
+// Passes the records of the query's period to `add`, in order.
+void read_log(const Store& store, const ExplainQuery& query, SearchRange& range,
+              const std::function<void(const OpenedRecord&)>& add) {
+  constexpr const char* kUnreadableLog =
+      "The answer is incomplete, because a part of the log cannot be read: tandemqctl store verify";
+  Lsn end = store.last_lsn() + 1;
+  const Lsn first = std::max(store.first_lsn(), Lsn{1});
+  if (first >= end) return;
+  const std::uint64_t average = store.log_bytes() / (end - first) + 1;
+  const std::uint64_t count = std::min(kRecordsRead, kBytesRead / average + 1);
+  if (!query.until.is_never()) end = first_since(store, first, end, query.until + 1ms);
+  const Lsn earliest = end - first > count ? end - count : first;
+  Lsn next = query.since.ms > 0 ? first_since(store, earliest, end, query.since) : earliest;
+  range.records_since =
+      std::max(query.since, sealed_at(store, earliest).value_or(Instant::never()));
+  if (next == earliest && earliest > 1 && (query.since.ms > 0 || next == end))
+    add_gap(range,
+            "The answer is incomplete: the log was not read back to the start of the period, so "
+            "earlier messages are missing.");
+  while (next < end) {
+    const std::vector<std::string> records = read_records(store, next);
+    if (records.empty()) {
+      if (store.first_lsn() <= next) return add_gap(range, kUnreadableLog);
+      next = store.first_lsn();  // It was trimmed meanwhile.
+    }
+    for (auto bytes = records.begin(); bytes != records.end() && next < end; ++bytes, ++next) {
+      if (const auto record = open_record(*bytes)) {
+        add(*record);
+      } else {
+        add_gap(range, kUnreadableLog);
+      }
+    }
+  }
+}
+
+// Fills in the topics of rows that have only a message id.
+Result<void> find_topics(const AdminContext& admin, std::vector<HistoryRow>& rows) {
+  std::map<MessageId, std::string> topics;
+  for (const HistoryRow& row : rows)
+    if (row.message != MessageId::none && row.text.empty()) topics.emplace(row.message, "");
+  auto found = ask(admin.runner, [topics](Primary& primary, Instant) {
+    std::map<MessageId, std::string> known = topics;
+    for (auto& [id, topic] : known) {
+      if (const MessageRef body = primary.broker().state().body(id))
+        topic = body->topic.substr(0, History::kTextMax);
+    }
+    return known;
+  });
+  if (!found) return tl::unexpected(found.error());
+  std::vector<MessageId> on_disk;
+  for (const auto& [id, topic] : *found)
+    if (topic.empty()) on_disk.push_back(id);
+  for (const MessageRef& message : read_bodies(*admin.data.store, on_disk).bodies)
+    (*found)[message->id] = message->topic.substr(0, History::kTextMax);
+  for (HistoryRow& row : rows)
+    if (row.message != MessageId::none && row.text.empty()) row.text = (*found)[row.message];
+  return {};
+}
+
+// Returns the topic's events in the History, newest first.
+Result<std::vector<History::TopicRow>> topic_events(Runner& runner, const ExplainQuery& query) {
+  std::vector<History::TopicRow> events;
+  for (std::uint64_t before = UINT64_MAX; before > 0 && events.size() <= query.rows_max;) {
+    auto page = ask_page(runner, before,
+                         [topic = query.topic](const BrokerContext& context, std::uint64_t& next) {
+                           return context.telemetry.history.page_topic(next, topic, kEventPage);
+                         });
+    if (!page) return tl::unexpected(page.error());
+    for (History::TopicRow& one : *page)
+      if (!is_outside(query, one.row)) events.push_back(std::move(one));
+  }
+  return events;
+}
+
+// Names the clients whose sessions still exist.
+void name_clients(const State& state, std::vector<History::TopicRow>& events) {
+  for (History::TopicRow& one : events) {
+    const Session* session = one.session == SessionId::none ? nullptr : state.session(one.session);
+    // The session number may have been reused for another client.
+    if (one.row.client.empty() && session != nullptr && session->opened_at <= one.row.at)
+      one.row.client = excerpt(session->client_id);
+  }
+}
+
+// Returns the selected entries of the query's period, oldest first. An unreadable timeline is
+// noted in `range`, because the other sources still give an answer.
+std::vector<timeline::Entry> read_entries(const AdminContext& admin, const ExplainQuery& query,
+                                          timeline::Query selection, SearchRange& range) {
+  if (query.since != Instant()) selection.since.ms = wall_ms(query.since.ms);
+  if (!query.until.is_never()) selection.until.ms = wall_ms(query.until.ms);
+  selection.limit = kEntriesRead;
+  auto page = read_timeline(admin, selection);
+  if (!page) {
+    add_gap(range,
+            "The answer is incomplete, because the timeline cannot be read. " + page.error().text);
+    return {};
+  }
+  for (std::string& note : gap_notes(admin, selection, *page)) add_gap(range, std::move(note));
+  const Instant since = log_time(page->has_more && !page->entries.empty()
+                                     ? page->entries.front().at
+                                     : std::max(selection.since, page->complete_since));
+  if (range.timeline_since.is_never() || range.timeline_since < since) range.timeline_since = since;
+  return in_log_time(std::move(page->entries));
+}
+
+// Returns the client's events in the period from all sources, oldest first. There may be more than
+// `rows_max`. Fails if the core thread does not respond.
+Result<std::vector<HistoryRow>> read_client_rows(const AdminContext& admin,
+                                                 const ExplainQuery& query,
+                                                 const ClientSnapshot& snapshot,
+                                                 SearchRange& range) {
+  auto events = read_events(admin.runner, query, snapshot.cursor, range);
+  if (!events) return tl::unexpected(events.error());
+  // Before the session was opened, its number may have belonged to another client.
+  const bool had_session = snapshot.session && snapshot.session->opened_at <= query.until;
+  LogTrail trail(query.client_id, had_session ? snapshot.session_id : SessionId::none,
+                 query.rows_max + 1);
+  read_log(*admin.data.store, query, range,
+           [&trail](const OpenedRecord& record) { trail.add_record(record); });
+  std::vector<HistoryRow> rows = merge(std::move(*events), trail.rows());
+  if (const auto found = find_topics(admin, rows); !found) return tl::unexpected(found.error());
+  const timeline::Query selection{
+      .kinds = {timeline::Kind::connected, timeline::Kind::disconnected, timeline::Kind::refused,
+                timeline::Kind::denied, timeline::Kind::dropped},
+      .subject = excerpt(query.client_id)};
+  std::erase_if(rows, [&](const HistoryRow& row) {
+    // The History may sum the drops of several topics, which the timeline keeps apart.
+    const bool is_drop_sum = row.kind == HistoryKind::dropped && row.number > 0;
+    return is_outside(query, row) || (is_drop_sum && !query.topic.empty());
+  });
+  rows = merge_timeline(std::move(rows), read_entries(admin, query, selection, range));
+  const timeline::Query outages{.kinds = {timeline::Kind::outage}};
+  return merge_timeline(std::move(rows), read_entries(admin, query, outages, range));
+}
+
+// Returns the topic's events as read_client_rows() returns those of a client.
+Result<TopicRows> read_topic_rows(const AdminContext& admin, const ExplainQuery& query,
+                                  SearchRange& range) {
+  auto ring = topic_events(admin.runner, query);
+  if (!ring) return tl::unexpected(ring.error());
+  TopicTrail trail(query.topic, query.rows_max + 1);
+  read_log(*admin.data.store, query, range,
+           [&trail](const OpenedRecord& record) { trail.add_record(record); });
+  const auto events =
+      std::make_shared<std::vector<History::TopicRow>>(trail.merge(std::move(*ring)));
+  const auto oldest = ask(admin.runner, [events](Primary& primary, Instant) {
+    name_clients(primary.broker().state(), *events);
+    return primary.broker().context().telemetry.history.oldest_at();
+  });
+  if (!oldest) return tl::unexpected(oldest.error());
+  range.events_since = *oldest;
+  std::vector<HistoryRow> rows;
+  for (History::TopicRow& one : *events)
+    if (!is_outside(query, one.row)) rows.push_back(std::move(one.row));
+  const timeline::Query selection{.kinds = {timeline::Kind::dropped},
+                                  .topic = excerpt(query.topic)};
+  return TopicRows{merge_timeline(std::move(rows), read_entries(admin, query, selection, range)),
+                   trail.last_published()};
+}
+
+// Returns the time of the topic's last message in the History, or zero.
+Result<Instant> last_published(Runner& runner, const std::string& topic, std::size_t rows_max) {
+  const auto events = topic_events(runner, {{}, topic, {}, Instant::never(), rows_max});
+  if (!events) return tl::unexpected(events.error());
+  for (const History::TopicRow& one : *events)
+    if (one.row.kind == HistoryKind::publish_in) return one.row.at;
+  return Instant();
+}
+
+// ---------------------------------------------------------------- rows and notes
+
 constexpr std::uint64_t kDefaultRows = 20;
+constexpr std::size_t kSearchedPagesMax = 200;
 constexpr std::uint64_t kRowsMax = 10'000;
 
 Result<ExplainQuery> parse_query(const Json& arguments) {
@@ -140,13 +416,10 @@ struct TopicSubscriptions {
 };
 
 Result<TopicSubscriptions> subscriptions_of(Runner& runner, const std::string& topic) {
-  constexpr std::size_t kPagesMax = 200;
   TopicSubscriptions found;
   SubscriptionCursor cursor;
-  for (std::size_t pages = 0; pages < kPagesMax && !cursor.session.done; ++pages) {
-    const auto page = ask_page(runner, cursor, [](const auto& context, auto& next) {
-      return list_subscriptions(context, next);
-    });
+  for (std::size_t pages = 0; pages < kSearchedPagesMax && !cursor.session.done; ++pages) {
+    const auto page = ask_page(runner, cursor, &tandemq::list_subscriptions);
     if (!page) return tl::unexpected(page.error());
     for (const SubscriptionReport& one : *page) {
       const std::string_view filter = inner_filter(one.filter);
@@ -273,6 +546,46 @@ Result<std::vector<std::string>> missed_topics(Runner& runner, const ExplainQuer
     if (late) notes.push_back(*late);
   }
   return notes;
+}
+
+// Returns a known client id that nearly equals `client_id`, or "".
+std::string similar_client(const AdminContext& admin, const std::string& client_id) {
+  if (!is_valid_name(client_id)) return {};  // With '+' or '#' it is not compared.
+  const auto is_similar = [&client_id](const std::string& id) {
+    return is_valid_name(id) && near_miss(client_id, id) != NearMiss::none;
+  };
+  if (const auto visits = read_last_visits(admin))
+    for (const auto& [id, visit] : **visits)
+      if (is_similar(id)) return id;
+  SessionCursor cursor;
+  for (std::size_t pages = 0; pages < kSearchedPagesMax && !cursor.done; ++pages) {
+    const auto page = ask_page(admin.runner, cursor, &tandemq::list_sessions);
+    if (!page) return {};
+    for (const SessionReport& one : *page)
+      if (is_similar(one.client_id)) return one.client_id;
+  }
+  return {};
+}
+
+// Returns the ids of the clients connected from this IP address.
+std::vector<std::string> clients_at(Runner& runner, const std::string& address) {
+  std::vector<std::string> all;
+  const auto filter = ClientFilter::from(Json{{"address", address}});
+  SessionCursor cursor;
+  for (std::size_t pages = 0; filter && pages < kSearchedPagesMax && !cursor.done; ++pages) {
+    const auto page = ask(runner, [filter = *filter, cursor](Primary& primary, Instant now) {
+      const BrokerContext& context = std::as_const(primary.broker()).context();
+      std::vector<std::string> ids;
+      SessionCursor next = cursor;
+      for (const ClientReport& one : list_clients(context, next))
+        if (filter.accepts(context, one, now)) ids.push_back(one.client_id);
+      return std::pair(std::move(ids), next);
+    });
+    if (!page) break;
+    cursor = page->second;
+    all.insert(all.end(), page->first.begin(), page->first.end());
+  }
+  return all;
 }
 
 std::string address_note(Runner& runner, const std::string& address) {

@@ -1,7 +1,6 @@
 // Handlers that list clients, sessions, queues and messages, a page at a time.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/client_filter.hpp"
-#include "admin/handlers/client_search.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
 #include "admin/handlers/timeline_query.hpp"
