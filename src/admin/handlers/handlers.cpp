@@ -44,7 +44,6 @@ CommandHandlers make_command_handlers(const AdminContext& admin) {
   add_live_handlers(table);
   add_explain_handlers(table);
   add_store_handlers(table);
-  add_backup_handlers(table);
   add_transfer_handlers(table);
   add_acl_handlers(table);
   add_config_handlers(table);

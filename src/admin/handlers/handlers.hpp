@@ -68,7 +68,6 @@ void add_topic_handlers(HandlerTable& table);
 void add_live_handlers(HandlerTable& table);
 void add_explain_handlers(HandlerTable& table);
 void add_store_handlers(HandlerTable& table);
-void add_backup_handlers(HandlerTable& table);
 void add_transfer_handlers(HandlerTable& table);
 void add_acl_handlers(HandlerTable& table);
 void add_config_handlers(HandlerTable& table);
