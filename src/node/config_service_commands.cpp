@@ -2,7 +2,7 @@
 #include "admin/commands/admin_call.hpp"
 #include "admin/commands/harm.hpp"
 #include "admin/handlers/ask.hpp"
-#include "admin/handlers/connected_users.hpp"
+#include "admin/handlers/handlers.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "net/bridge_session.hpp"

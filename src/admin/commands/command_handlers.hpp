@@ -28,8 +28,7 @@ using RowsHandler = std::function<Result<RowSource>(const Json& arguments)>;
 inline constexpr Milliseconds kRowsWait = 200ms;
 
 // Returns a row as it appears in a response: one line of JSON. A Json::binary() row becomes the
-// line
-// {"binary": SIZE} and then its bytes, unencoded. Only `backup stream` has such rows.
+// line {"binary": SIZE} and then its bytes, unencoded. Only `backup stream` has such rows.
 inline std::string encode_response_row(const Json& row) {
   if (!row.is_binary()) return json_text(row) + "\n";
   const auto& bytes = row.get_binary();

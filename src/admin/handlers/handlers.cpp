@@ -102,6 +102,16 @@ Result<Config> current_config(const AdminContext& admin) {
   return ask_core(admin.io, [&admin] { return admin.config; });
 }
 
+Result<ConnectedUsers> count_connected_users(Runner& runner) {
+  ConnectedUsers counts;
+  for (SessionCursor cursor; !cursor.done;) {
+    auto users = ask_page(runner, cursor, list_connected_users);
+    if (!users) return tl::unexpected(std::move(users.error()));
+    for (std::string& user : *users) ++counts[std::move(user)];
+  }
+  return counts;
+}
+
 void load_missing_messages(const AdminContext& admin, std::vector<DeliveryReport>& deliveries) {
   std::vector<MessageId> ids;
   for (const DeliveryReport& delivery : deliveries)

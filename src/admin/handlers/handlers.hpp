@@ -15,6 +15,8 @@
 #include "diagnostics/inspect.hpp"
 
 #include <cstdint>
+#include <map>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -89,6 +91,11 @@ Result<Config> current_config(const AdminContext& admin);
 Result<std::vector<BridgeReport>> bridge_reports(const AdminContext& admin);
 // Loads the messages of those deliveries whose bodies are only on the disk.
 void load_missing_messages(const AdminContext& admin, std::vector<DeliveryReport>& deliveries);
+
+using ConnectedUsers = std::map<std::string, std::uint64_t, std::less<>>;  // Clients by user name.
+// Counts the connected clients of each MQTT user, page by page. Fails if this node is not the
+// primary.
+Result<ConnectedUsers> count_connected_users(Runner& runner);
 
 // Returns a source that yields these rows as its only page.
 RowSource single_page(std::vector<Json> all);

@@ -1,27 +1,20 @@
-// Handlers for `problems`, `doctor submit` and `clients top`.
+// Handlers for `problems` and `doctor submit`.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/timeline_query.hpp"
-#include "admin/handlers/topic_watch_scope.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "core/clock.hpp"
 #include "diagnostics/problem_history.hpp"
-#include "diagnostics/traffic.hpp"
 
 #include <algorithm>
-#include <chrono>
-#include <cmath>
 #include <map>
-#include <memory>
 #include <thread>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kTrafficSampleTime = 1s;
-constexpr std::uint64_t kDefaultTopCount = 10;
 constexpr std::uint64_t kProblemsMax = 10'000;
 
 Json to_json(const Problem& problem) {
@@ -193,68 +186,11 @@ Result<Json> submit_warnings(const AdminContext& admin, const Json& arguments) {
   });
 }
 
-Result<std::vector<TrafficReport>> read_traffic(Runner& runner, bool topics) {
-  std::vector<TrafficReport> all;
-  for (SessionCursor cursor; !cursor.done;) {
-    auto page = ask_page(runner, cursor, topics ? list_topic_traffic : list_traffic);
-    if (!page) return tl::unexpected(page.error());
-    std::move(page->begin(), page->end(), std::back_inserter(all));
-  }
-  return all;
-}
-
-Json to_json(const TrafficRate& rate, const char* name) {
-  Json json{{name, rate.name},
-            {"in_per_s", std::llround(rate.in_s)},
-            {"out_per_s", std::llround(rate.out_s)},
-            {"bytes_per_s", std::llround(rate.bytes_s)},
-            {"qos2_per_s", std::llround(rate.qos2_s)},
-            {"share_percent", std::llround(rate.share * 100)}};
-  if (!rate.address.empty()) json["address"] = rate.address;
-  json["name"] = rate.name;
-  return json;
-}
-
-Result<RowSource> show_top(const AdminContext& admin, const Json& arguments) {
-  const bool topics = arguments.value("topics", false);
-  Result<std::shared_ptr<TopicWatchScope>> scope;
-  if (topics) scope = TopicWatchScope::begin(admin.runner, {});
-  if (!scope) return tl::unexpected(scope.error());
-  const auto measure = [held = *scope, topics, &runner = admin.runner] {
-    return read_traffic(runner, topics);
-  };
-  auto before = measure();
-  if (!before) return tl::unexpected(before.error());
-  return RowSource([measure, topics, before = std::move(*before),
-                    limit = arguments.value("limit", kDefaultTopCount),
-                    follow = arguments.value("follow", false),
-                    at = std::chrono::steady_clock::now()](std::vector<Json>& rows) mutable {
-    std::this_thread::sleep_for(kRowsWait);
-    const auto now = std::chrono::steady_clock::now();
-    if (now - at < kTrafficSampleTime) return true;
-    auto after = measure();
-    if (!after) return end_with_error(rows, after.error());
-    const auto took = std::chrono::duration_cast<Milliseconds>(now - at);
-    const Instant measured_at = log_time(Clock().now());
-    for (const TrafficRate& rate : rates_of(before, *after, took)) {
-      if (rows.size() >= limit) break;
-      rows.push_back(to_json(rate, topics ? "topic" : "client"));
-      rows.back()["at"] = measured_at.ms;
-    }
-    if (rows.empty() && !follow && limit > 0)
-      rows.push_back(Json{{"note", "No messages in this second."}});
-    before = std::move(*after);
-    at = now;
-    return follow;
-  });
-}
-
 }  // namespace
 
 void add_problem_handlers(HandlerTable& table) {
   table.add("problems", list_problems);
   table.add("doctor submit", submit_warnings);
-  table.add("clients top", show_top);
 }
 
 }  // namespace tandemq

@@ -1,11 +1,13 @@
-// Handlers for `topics list`, `topics watch`, `topics values` and `topics follow`.
+// Handlers that watch the traffic: `topics ...` and `clients top`.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
-#include "admin/handlers/topic_watch_scope.hpp"
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/utf8.hpp"
+#include "broker/telemetry/topic_meter.hpp"
+#include "core/clock.hpp"
 #include "diagnostics/topic_branches.hpp"
+#include "diagnostics/traffic.hpp"
 #include "migrate/line_fields.hpp"
 #include "topic/sparkplug_decoder.hpp"
 #include "topic/sparkplug_topic.hpp"
@@ -24,12 +26,48 @@ namespace {
 
 constexpr Milliseconds kTreeInterval = 1s;
 constexpr Milliseconds kTapInterval = 400ms;
+constexpr Milliseconds kTrafficSampleTime = 1s;
+constexpr std::uint64_t kDefaultTopCount = 10;
 constexpr std::uint64_t kDefaultChildren = 100;
 constexpr std::uint64_t kChildrenMax = 1'000;  // They are listed in one step of the core thread.
 constexpr std::size_t kOpenBranchesMax = 64;
 constexpr const char* kTopicsLeftOut =
     "There are more topics than the broker can keep track of. It leaves out new topics without a "
     "retained message, except in the branches that are being watched. Rates include all messages.";
+
+// Keeps a TopicWatch registered with the broker's TopicMeter during its lifetime.
+// Shared by the copies of one RowSource; any thread but the core's.
+class TopicWatchScope {
+ public:
+  // Begins the watch. Fails if this node is not the primary, or the core does not respond.
+  static Result<std::shared_ptr<TopicWatchScope>> begin(Runner& runner, TopicWatch interests) {
+    // Created first, so that the watch ends even if the call below times out.
+    auto scope = std::make_shared<TopicWatchScope>(runner, std::move(interests));
+    const auto begun = ask(runner, [watch = scope->watch_](Primary& primary, Instant now) {
+      begin_topic_watch(primary.broker().context(), watch, now);
+      return true;
+    });
+    if (!begun) return tl::unexpected(begun.error());
+    return scope;
+  }
+
+  TopicWatchScope(Runner& runner, TopicWatch interests)
+      : runner_(runner), watch_(std::make_shared<TopicWatch>(std::move(interests))) {}
+  ~TopicWatchScope() {
+    runner_.post([watch = watch_](Primary& primary, Instant now) {
+      primary.broker().context().telemetry.topic_meter.end(watch, now);
+    });
+  }
+  TopicWatchScope(const TopicWatchScope&) = delete;
+  TopicWatchScope& operator=(const TopicWatchScope&) = delete;
+
+  // Returns the watch, which only the core thread may use.
+  [[nodiscard]] const std::shared_ptr<TopicWatch>& watch() const { return watch_; }
+
+ private:
+  Runner& runner_;
+  std::shared_ptr<TopicWatch> watch_;
+};
 
 // Spaces the polls of a RowSource.
 class PollPace {
@@ -286,9 +324,66 @@ Result<RowSource> follow_topic(const AdminContext& admin, const Json& arguments)
   });
 }
 
+Result<std::vector<TrafficReport>> read_traffic(Runner& runner, bool topics) {
+  std::vector<TrafficReport> all;
+  for (SessionCursor cursor; !cursor.done;) {
+    auto page = ask_page(runner, cursor, topics ? list_topic_traffic : list_traffic);
+    if (!page) return tl::unexpected(page.error());
+    std::move(page->begin(), page->end(), std::back_inserter(all));
+  }
+  return all;
+}
+
+Json to_json(const TrafficRate& rate, const char* name) {
+  Json json{{name, rate.name},
+            {"in_per_s", std::llround(rate.in_s)},
+            {"out_per_s", std::llround(rate.out_s)},
+            {"bytes_per_s", std::llround(rate.bytes_s)},
+            {"qos2_per_s", std::llround(rate.qos2_s)},
+            {"share_percent", std::llround(rate.share * 100)}};
+  if (!rate.address.empty()) json["address"] = rate.address;
+  json["name"] = rate.name;
+  return json;
+}
+
+Result<RowSource> show_top(const AdminContext& admin, const Json& arguments) {
+  const bool topics = arguments.value("topics", false);
+  Result<std::shared_ptr<TopicWatchScope>> scope;
+  if (topics) scope = TopicWatchScope::begin(admin.runner, {});
+  if (!scope) return tl::unexpected(scope.error());
+  const auto measure = [held = *scope, topics, &runner = admin.runner] {
+    return read_traffic(runner, topics);
+  };
+  auto before = measure();
+  if (!before) return tl::unexpected(before.error());
+  return RowSource([measure, topics, before = std::move(*before),
+                    limit = arguments.value("limit", kDefaultTopCount),
+                    follow = arguments.value("follow", false),
+                    at = std::chrono::steady_clock::now()](std::vector<Json>& rows) mutable {
+    std::this_thread::sleep_for(kRowsWait);
+    const auto now = std::chrono::steady_clock::now();
+    if (now - at < kTrafficSampleTime) return true;
+    auto after = measure();
+    if (!after) return end_with_error(rows, after.error());
+    const auto took = std::chrono::duration_cast<Milliseconds>(now - at);
+    const Instant measured_at = log_time(Clock().now());
+    for (const TrafficRate& rate : rates_of(before, *after, took)) {
+      if (rows.size() >= limit) break;
+      rows.push_back(to_json(rate, topics ? "topic" : "client"));
+      rows.back()["at"] = measured_at.ms;
+    }
+    if (rows.empty() && !follow && limit > 0)
+      rows.push_back(Json{{"note", "No messages in this second."}});
+    before = std::move(*after);
+    at = now;
+    return follow;
+  });
+}
+
 }  // namespace
 
 void add_topic_handlers(HandlerTable& table) {
+  table.add("clients top", show_top);
   table.add("topics list", list_topics);
   table.add("topics watch", watch_topic_rates);
   table.add("topics values", watch_topic_values);

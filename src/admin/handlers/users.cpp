@@ -4,7 +4,6 @@
 #include "access/password_edit.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/config_edit.hpp"
-#include "admin/handlers/connected_users.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "os/entropy.hpp"
 #include "settings/managed_items.hpp"
