@@ -5,6 +5,7 @@
 #include "base/ensure.hpp"
 #include "base/excerpt.hpp"
 
+#include <system_error>
 #include <utility>
 
 #include <sys/socket.h>
@@ -55,8 +56,12 @@ Result<void> AdminServer::start() {
   ENSURE(calls_ == nullptr, "a server is started once");
   const Result<int> listening = socket_.listen();
   if (!listening) return tl::unexpected(listening.error());
-  loop_ = std::make_unique<HttpLoop>(
-      HttpLoop::Settings{"admin", *listening, kRequestTimeout, kThreads});
+  try {
+    loop_ = std::make_unique<HttpLoop>(
+        HttpLoop::Settings{"admin", *listening, kRequestTimeout, kThreads});
+  } catch (const std::system_error& error) {
+    return failure("admin.socket: " + error.code().message());
+  }
   calls_ = std::make_unique<CommandDispatcher>(
       std::move(handlers_), std::move(report_),
       CommandDispatcher::Settings{kStreamsMax, loop_->stopping(), fail});

@@ -50,6 +50,7 @@ class HttpLoop {
     std::function<void(const std::string& network, std::uint64_t count)> report_evicted{};
   };
 
+  // Asio throws std::system_error here if the process has no descriptors left.
   explicit HttpLoop(const Settings& settings);
   ~HttpLoop();  // Closes all connections, and returns when no callback runs any more.
   HttpLoop(const HttpLoop&) = delete;

@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <cstring>
 #include <string_view>
+#include <system_error>
 #include <utility>
 
 #include <openssl/crypto.h>
@@ -168,7 +169,11 @@ Result<void> HttpServer::open() {
     return failure("admin.http: {} is {} choose another port in 'admin.http', or none at all",
                    config_.address, what);
   }
-  http_ = std::make_unique<Http>(listening.release(), config_);
+  try {
+    http_ = std::make_unique<Http>(listening.release(), config_);
+  } catch (const std::system_error& error) {
+    return failure("admin.http: " + error.code().message());
+  }
   return {};
 }
 
