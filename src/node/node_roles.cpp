@@ -269,7 +269,7 @@ NodeStatus Node::status() const {
 }
 
 CoreStats Node::stats() const {
-  CoreStats stats = core_stats(status());
+  CoreStats stats{status()};
   stats.role_changes = role_counts_.changes;
   stats.failovers = role_counts_.leads;
   stats.near_misses = role_counts_.near_misses;

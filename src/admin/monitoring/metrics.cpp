@@ -3,6 +3,7 @@
 #include "base/lifetime.hpp"
 #include "config/ack_rule.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <limits>
@@ -91,13 +92,13 @@ void add_node(MetricsPage& page, const NodeStats& node) {
 
 void add_role(MetricsPage& page, const CoreStats& core) {
   constexpr const char* kRole = "1 for this node's role, 0 for the other role.";
-  page.gauge("role", kRole, core.leads ? 1 : 0, {"role", "primary"});
-  page.gauge("role", kRole, core.leads ? 0 : 1, {"role", "standby"});
+  page.gauge("role", kRole, core.status.leads ? 1 : 0, {"role", "primary"});
+  page.gauge("role", kRole, core.status.leads ? 0 : 1, {"role", "standby"});
   page.gauge("term", "The newest term that this node knows of; each new primary begins one.",
-             core.term);
-  page.gauge("log_position", "The number of the last record of this node's log.", core.lsn);
+             core.status.term);
+  page.gauge("log_position", "The number of the last record of this node's log.", core.status.lsn);
   page.gauge("disk_stalled_seconds", "How long the disk has been stalled; 0 while it responds.",
-             to_seconds(core.disk_stalled_for));
+             to_seconds(core.status.disk_stalled_for));
   page.counter("role_changes_total", "Role changes since the process started.", core.role_changes);
   page.counter("failovers_total", "Times this node became the primary since the process started.",
                core.failovers);
@@ -109,63 +110,65 @@ void add_role(MetricsPage& page, const CoreStats& core) {
 
 void add_store(MetricsPage& page, const CoreStats& core) {
   page.gauge("store_damaged", "1 while stored data of this node are known to be damaged.",
-             core.store_damaged ? 1 : 0);
+             core.status.store_damage.empty() ? 0 : 1);
   page.gauge("set_aside_messages",
              "Acknowledged messages that either node has set aside, until they are replayed or "
              "dismissed.",
              core.set_aside_messages);
-  page.gauge(
-      "scrub_age_seconds", "Time since a scrub last read all stored data without an error.",
-      core.scrubbed_ago ? to_seconds(*core.scrubbed_ago) : std::numeric_limits<double>::infinity());
+  page.gauge("scrub_age_seconds", "Time since a scrub last read all stored data without an error.",
+             core.status.scrubbed_ago ? to_seconds(*core.status.scrubbed_ago)
+                                      : std::numeric_limits<double>::infinity());
 }
 
-void add_peer(MetricsPage& page, const PeerStats& peer) {
+void add_peer(MetricsPage& page, const PairStatus& pair) {
+  const PeerStatus& peer = pair.peer;
   page.gauge("peer_connected", "1 while there is a connection to the other node.",
              peer.connected ? 1 : 0);
   page.gauge("peer_in_sync", "1 while acknowledged messages are on both nodes.",
              peer.in_sync ? 1 : 0);
   page.gauge("serves_if_peer_dies",
              "1 if this node would serve the clients if the other one died now.",
-             peer.would_serve ? 1 : 0);
+             pair.failover.serves_if_peer_dies ? 1 : 0);
   page.gauge("standby_ready",
              "1 if clients would be served if the primary died now; with failover.policy = manual, "
              "after a promotion.",
-             peer.standby_ready ? 1 : 0);
+             pair.failover.verdict.is_standby_fit() ? 1 : 0);
   page.gauge("primary_reachable",
              "0 while the address that clients use, such as the virtual IP, does not lead to the "
              "primary.",
-             peer.primary_reachable ? 1 : 0);
+             pair.failover.verdict.unreachable.empty() ? 1 : 0);
   page.gauge("different_settings",
              "Settings and files that should be equal on both nodes but differ.",
-             peer.different_settings);
+             peer.different_settings.size());
   page.gauge("replication_lag_records", "Records that the standby lacks, as far as is known.",
-             peer.lag_records);
-  if (peer.lag_bytes)
+             pair.replication.lag_records);
+  if (const auto& leading = pair.replication.leading) {
     page.gauge("replication_lag_bytes", "Bytes of the records that the standby lacks.",
-               *peer.lag_bytes);
-  if (peer.lag_time)
+               leading->lag_bytes);
     page.gauge("replication_lag_seconds",
                "How long the oldest record that the standby has not acknowledged has waited.",
-               to_seconds(*peer.lag_time));
-  if (peer.primary_silence)
+               to_seconds(leading->lag_time));
+  }
+  if (peer.seen_ago)
     page.gauge("primary_silence_seconds", "Time since the last message from the primary.",
-               to_seconds(*peer.primary_silence));
-  if (peer.has_second_path)
+               to_seconds(*peer.seen_ago));
+  if (pair.failover.has_second_path)
     page.gauge("second_path_silence_seconds", "Time since the last heartbeat on the second path.",
-               peer.second_path_age ? to_seconds(*peer.second_path_age)
-                                    : std::numeric_limits<double>::infinity());
-  if (peer.gateway_up)
+               pair.failover.second_path_age ? to_seconds(*pair.failover.second_path_age)
+                                             : std::numeric_limits<double>::infinity());
+  if (pair.failover.gateway_reachable)
     page.gauge("gateway_up", "1 while an address in failover.gateway responds.",
-               *peer.gateway_up ? 1 : 0);
-  if (peer.witness_up)
-    page.gauge("witness_up", "1 while the witness responds and its record is usable.",
-               *peer.witness_up ? 1 : 0);
-  if (peer.witness_writable)
-    page.gauge("witness_writable", "1 as long as the witness has not refused a write.",
-               *peer.witness_writable ? 1 : 0);
-  if (peer.witness_age)
+               *pair.failover.gateway_reachable ? 1 : 0);
+}
+
+void add_witness(MetricsPage& page, const WitnessStatus& witness) {
+  page.gauge("witness_up", "1 while the witness responds and its record is usable.",
+             witness.available ? 1 : 0);
+  page.gauge("witness_writable", "1 as long as the witness has not refused a write.",
+             witness.writable ? 1 : 0);
+  if (witness.age)
     page.gauge("witness_age_seconds", "Time since the witness last responded.",
-               to_seconds(*peer.witness_age));
+               to_seconds(*witness.age));
 }
 
 void add_relay(MetricsPage& page, const RelayStats& relay) {
@@ -338,61 +341,22 @@ void add_alerts(MetricsPage& page, const std::vector<AlertChannelStatus>& channe
                  label(one));
 }
 
-void add_followers(MetricsPage& page, const FollowersStats& followers) {
+// Adds the number of connected followers, and the largest lag among all followers.
+void add_followers(MetricsPage& page, const std::vector<FollowerStatus>& followers) {
+  FollowerStatus worst;
+  for (const FollowerStatus& one : followers) {
+    worst.lag_records = std::max(worst.lag_records, one.lag_records);
+    worst.lag_bytes = std::max(worst.lag_bytes, one.lag_bytes);
+    worst.lag_time = std::max(worst.lag_time, one.lag_time);
+  }
   page.gauge("followers_connected", "Followers at other sites that are connected.",
-             followers.connected);
+             std::ranges::count_if(followers, &FollowerStatus::connected));
   page.gauge("follower_lag_records", "Committed records that a follower at another site lacks.",
-             followers.lag_records);
+             worst.lag_records);
   page.gauge("follower_lag_bytes", "Approximate size of the records that a follower lacks.",
-             followers.lag_bytes);
+             worst.lag_bytes);
   page.gauge("follower_lag_seconds", "Age of the oldest record that a follower lacks.",
-             to_seconds(followers.lag_time));
-}
-
-}  // namespace
-
-CoreStats core_stats(const NodeStatus& status) {
-  CoreStats stats;
-  stats.leads = status.leads;
-  stats.term = status.term;
-  stats.lsn = status.lsn;
-  stats.store_damaged = !status.store_damage.empty();
-  stats.scrubbed_ago = status.scrubbed_ago;
-  stats.disk_stalled_for = status.disk_stalled_for;
-  if (!status.pair) return stats;
-  const PairStatus& pair = *status.pair;
-  stats.relay = pair.relay;
-  if (status.leads && !pair.follower_listen.empty()) {
-    FollowersStats& followers = stats.followers.emplace();
-    for (const FollowerStatus& one : pair.followers) {
-      followers.connected += one.connected ? 1U : 0U;
-      followers.lag_records = std::max(followers.lag_records, one.lag_records);
-      followers.lag_bytes = std::max(followers.lag_bytes, one.lag_bytes);
-      followers.lag_time = std::max(followers.lag_time, one.lag_time);
-    }
-  }
-  PeerStats& known = stats.peer.emplace();
-  known.connected = pair.peer.connected;
-  known.in_sync = pair.peer.in_sync;
-  known.lag_records = pair.replication.lag_records;
-  if (pair.replication.leading) {
-    known.lag_bytes = pair.replication.leading->lag_bytes;
-    known.lag_time = pair.replication.leading->lag_time;
-  }
-  known.primary_silence = pair.peer.seen_ago;
-  known.different_settings = pair.peer.different_settings.size();
-  known.would_serve = pair.failover.serves_if_peer_dies;
-  known.standby_ready = pair.failover.verdict.is_standby_fit();
-  known.primary_reachable = pair.failover.verdict.unreachable.empty();
-  known.has_second_path = pair.failover.has_second_path;
-  known.second_path_age = pair.failover.second_path_age;
-  known.gateway_up = pair.failover.gateway_reachable;
-  if (pair.witness) {
-    known.witness_up = pair.witness->available;
-    known.witness_writable = pair.witness->writable;
-    known.witness_age = pair.witness->age;
-  }
-  return stats;
+             to_seconds(worst.lag_time));
 }
 
 void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
@@ -437,16 +401,25 @@ void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
                  one.status.connects, label(one));
 }
 
+void add_core(MetricsPage& page, const CoreStats& core) {
+  add_role(page, core);
+  add_store(page, core);
+  if (const std::optional<PairStatus>& pair = core.status.pair) {
+    add_peer(page, *pair);
+    if (pair->witness) add_witness(page, *pair->witness);
+    if (core.status.leads && !pair->follower_listen.empty()) add_followers(page, pair->followers);
+    if (pair->relay) add_relay(page, *pair->relay);
+  }
+  add_net(page, core.net);
+  add_alerts(page, core.alert_channels);
+}
+
+}  // namespace
+
 std::string metrics_text(const NodeStats& node, const CommitTimings& timings) {
   MetricsPage page;
   add_node(page, node);
-  if (node.core) add_role(page, *node.core);
-  if (node.core) add_store(page, *node.core);
-  if (node.core && node.core->peer) add_peer(page, *node.core->peer);
-  if (node.core && node.core->followers) add_followers(page, *node.core->followers);
-  if (node.core && node.core->relay) add_relay(page, *node.core->relay);
-  if (node.core) add_net(page, node.core->net);
-  if (node.core) add_alerts(page, node.core->alert_channels);
+  if (node.core) add_core(page, *node.core);
   page.histogram("commit_duration_seconds", "How long responses waited for their commit.",
                  timings.commit_ns, kNs);
   page.histogram("fsync_duration_seconds", "Duration of each fsync of the write-ahead log.",

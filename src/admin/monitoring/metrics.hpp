@@ -21,33 +21,6 @@
 
 namespace tandemq {
 
-struct PeerStats {
-  bool connected = false;
-  bool in_sync = false;
-  std::uint64_t lag_records = 0;
-  std::optional<std::uint64_t> lag_bytes{};       // Only on a primary.
-  std::optional<Milliseconds> lag_time{};         // Only on a primary.
-  std::optional<Milliseconds> primary_silence{};  // Only on a standby that has had a primary.
-  std::optional<Milliseconds> second_path_age{};  // Unset before the first heartbeat on it.
-  std::optional<bool> witness_up{};               // Unset without a witness.
-  std::optional<bool> witness_writable{};         // Unset without a witness.
-  std::optional<Milliseconds> witness_age{};      // Unset before its first response.
-  std::optional<bool> gateway_up{};               // Unset without failover.gateway.
-  bool would_serve = false;                       // True if it would serve if the peer died now.
-  std::uint64_t different_settings = 0;
-  bool has_second_path = false;
-  bool standby_ready = false;     // See failover::Verdict::is_standby_fit().
-  bool primary_reachable = true;  // See failover::Verdict::unreachable.
-};
-
-// The number of connected followers, and the largest lag among all followers.
-struct FollowersStats {
-  std::uint64_t connected = 0;
-  std::uint64_t lag_records = 0;
-  std::uint64_t lag_bytes = 0;
-  Milliseconds lag_time{};
-};
-
 // A bridge's status, and its queue for the other site.
 struct BridgeReport {
   BridgeStatus status;
@@ -59,20 +32,12 @@ struct BridgeReport {
 
 // Values that only the core thread has.
 struct CoreStats {
-  bool leads = false;
-  std::uint64_t term = 0;
-  std::uint64_t lsn = 0;
-  std::uint64_t role_changes = 0;             // Role changes since the process started.
-  std::uint64_t failovers = 0;                // Those of them that made it the primary.
-  std::optional<PeerStats> peer{};            // Unset if no peer is configured.
-  std::optional<FollowersStats> followers{};  // Only on a primary with follower.listen.
-  std::optional<StatusReport> broker{};       // Only on a primary.
+  NodeStatus status{};
+  std::uint64_t role_changes = 0;        // Role changes since the process started.
+  std::uint64_t failovers = 0;           // Those of them that made it the primary.
+  std::optional<StatusReport> broker{};  // Only on a primary.
   NetStats net{};
   std::uint64_t near_misses = 0;  // See failover::RoleCounts.
-  bool store_damaged = false;
-  std::optional<Milliseconds> scrubbed_ago{};  // Unset before the first completed scrub.
-  Milliseconds disk_stalled_for{};
-  std::optional<RelayStats> relay{};  // See PairStatus::relay.
   std::vector<AlertChannelStatus> alert_channels{};
   std::uint64_t set_aside_messages = 0;      // See DivergedService::open_messages().
   std::vector<BridgeReport> idle_bridges{};  // On a standby, the bridges with only their names.
@@ -93,9 +58,6 @@ struct NodeStats {
   std::uint64_t audit_lost = 0;
   std::vector<BridgeReport> bridges{};
 };
-
-// Returns the statistics that NodeStatus contains. The caller fills in the rest.
-CoreStats core_stats(const NodeStatus& status);
 
 // Returns the body of /metrics, in the Prometheus text format.
 std::string metrics_text(const NodeStats& node, const CommitTimings& timings);

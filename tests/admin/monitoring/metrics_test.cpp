@@ -75,19 +75,32 @@ std::map<std::string, double> samples(const NodeStats& node) {
   return samples_of(metrics_text(node, CommitTimings()));
 }
 
-CoreStats leading(std::optional<PeerStats> peer = std::nullopt) {
-  CoreStats core{true, 3, 77, 8, 2};
+std::map<std::string, double> samples_of_status(const NodeStatus& status) {
+  return samples(node_with(CoreStats{status}));
+}
+
+CoreStats leading() {
+  CoreStats core;
+  core.status.leads = true;
+  core.status.term = 3;
+  core.status.lsn = 77;
+  core.role_changes = 8;
+  core.failovers = 2;
   core.broker = busy();
-  core.peer = peer;
   return core;
 }
 
 // A primary with everything that a node can have.
 NodeStats complete() {
-  CoreStats core = leading(PeerStats{true, true, 1, 2, 3ms, 4ms, 5ms, true, true, 6ms, true});
-  core.peer->has_second_path = true;
-  core.followers = FollowersStats{1, 2, 3, 4ms};
-  core.relay.emplace();
+  CoreStats core = leading();
+  PairStatus& pair = core.status.pair.emplace();
+  pair.peer.seen_ago = 4ms;
+  pair.replication.leading = ReplicationStatus::Leading{8, "with its standby", 2, 3ms};
+  pair.failover.has_second_path = true;
+  pair.failover.gateway_reachable = true;
+  pair.witness.emplace().age = 6ms;
+  pair.follower_listen = "0.0.0.0:7884";
+  pair.relay.emplace();
   core.alert_channels.push_back({"mail"});
   core.net = {{true, true, true}, {}, {{"mqtts://a", 24h}}};
   NodeStats node = node_with(core);
@@ -219,8 +232,7 @@ TEST_CASE("every reason of a drop and every level has its sample") {
 }
 
 TEST_CASE("every family has a sentence, a type and a name in the style of Prometheus") {
-  CoreStats core = leading(PeerStats{true, true, 1, 2, 3ms, 4ms});
-  const std::string text = metrics_text(node_with(core), CommitTimings());
+  const std::string text = metrics_text(complete(), CommitTimings());
   std::set<std::string> families;
   std::string helped;
   for (const std::string& line : lines_of(text)) {
@@ -247,9 +259,13 @@ TEST_CASE("every family has a sentence, a type and a name in the style of Promet
 }
 
 TEST_CASE("a standby tells of its role, log, link and machine, and not of clients") {
-  CoreStats core{false, 3, 70, 0, 0, PeerStats{true, true, 7}, std::nullopt};
-  core.peer->primary_silence = 250ms;
-  const auto seen = samples(node_with(core));
+  NodeStatus status;
+  status.lsn = 70;
+  PairStatus& pair = status.pair.emplace();
+  pair.peer.connected = pair.peer.in_sync = true;
+  pair.peer.seen_ago = 250ms;
+  pair.replication.lag_records = 7;
+  const auto seen = samples_of_status(status);
   CHECK(seen.at("tandemq_role{role=\"primary\"}") == 0);
   CHECK(seen.at("tandemq_role{role=\"standby\"}") == 1);
   CHECK(seen.at("tandemq_log_position") == 70);
@@ -267,9 +283,8 @@ TEST_CASE("a standby tells of its role, log, link and machine, and not of client
 
 TEST_CASE("a standby exports each counter that it will have as the primary") {
   NodeStats node = complete();
-  node.core->leads = false;
+  node.core->status.leads = false;
   node.core->broker.reset();
-  node.core->followers.reset();
   node.core->idle_bridges.swap(node.bridges);
   node.core->own_problems[static_cast<std::size_t>(ProblemKind::no_backup)] = 1;
   const auto standby = samples(node);
@@ -325,36 +340,34 @@ TEST_CASE("the core's metrics match the status") {
   status.leads = true;
   status.term = 2;
   status.lsn = 9;
-  const CoreStats one = core_stats(status);
-  CHECK(one.leads);
-  CHECK(one.term == 2);
-  CHECK(one.lsn == 9);
-  CHECK_FALSE(one.peer.has_value());
+  const auto one = samples_of_status(status);
+  CHECK(one.at("tandemq_role{role=\"primary\"}") == 1);
+  CHECK(one.at("tandemq_term") == 2);
+  CHECK(one.at("tandemq_log_position") == 9);
+  CHECK_FALSE(one.contains("tandemq_peer_connected"));
 
   PairStatus& pair = status.pair.emplace();
   pair.peer.connected = pair.peer.in_sync = true;
   pair.replication.lag_records = 1;
   pair.replication.leading = {8, "with its standby", 250, 1'250ms};
-  const CoreStats two = core_stats(status);
-  REQUIRE(two.peer.has_value());
-  CHECK(two.peer->connected);
-  CHECK(two.peer->in_sync);
-  CHECK(two.peer->lag_records == 1);
-  CHECK(two.peer->lag_bytes == std::optional<std::uint64_t>(250));
-  CHECK(samples(node_with(two)).at("tandemq_replication_lag_seconds") == doctest::Approx(1.25));
-  CHECK_FALSE(two.peer->primary_silence.has_value());
+  const auto two = samples_of_status(status);
+  CHECK(two.at("tandemq_peer_connected") == 1);
+  CHECK(two.at("tandemq_peer_in_sync") == 1);
+  CHECK(two.at("tandemq_replication_lag_records") == 1);
+  CHECK(two.at("tandemq_replication_lag_bytes") == 250);
+  CHECK(two.at("tandemq_replication_lag_seconds") == doctest::Approx(1.25));
+  CHECK_FALSE(two.contains("tandemq_primary_silence_seconds"));
 }
 
 TEST_CASE("a standby has the time since it has heard its primary") {
   NodeStatus status;
   status.pair.emplace().peer.seen_ago = 1'500ms;
-  const CoreStats stats = core_stats(status);
-  CHECK_FALSE(stats.leads);
-  REQUIRE(stats.peer.has_value());
-  CHECK_FALSE(stats.peer->connected);
-  CHECK(stats.peer->primary_silence == 1'500ms);
-  CHECK_FALSE(stats.peer->second_path_age.has_value());
-  CHECK_FALSE(stats.peer->gateway_up.has_value());
+  const auto seen = samples_of_status(status);
+  CHECK(seen.at("tandemq_role{role=\"primary\"}") == 0);
+  CHECK(seen.at("tandemq_peer_connected") == 0);
+  CHECK(seen.at("tandemq_primary_silence_seconds") == doctest::Approx(1.5));
+  CHECK_FALSE(seen.contains("tandemq_second_path_silence_seconds"));
+  CHECK_FALSE(seen.contains("tandemq_gateway_up"));
 }
 
 TEST_CASE("the second path and the gateways have metrics where they are used") {
@@ -363,12 +376,12 @@ TEST_CASE("the second path and the gateways have metrics where they are used") {
   failover.has_second_path = true;
   failover.second_path_age = 40ms;
   failover.gateway_reachable = true;
-  const auto seen = samples(node_with(core_stats(status)));
+  const auto seen = samples_of_status(status);
   CHECK(seen.at("tandemq_second_path_silence_seconds") == doctest::Approx(0.04));
   CHECK(seen.at("tandemq_gateway_up") == 1);
   failover.second_path_age.reset();
   failover.gateway_reachable = false;
-  const auto later = samples(node_with(core_stats(status)));
+  const auto later = samples_of_status(status);
   CHECK(std::isinf(later.at("tandemq_second_path_silence_seconds")));
   CHECK(later.at("tandemq_gateway_up") == 0);
 }
@@ -376,19 +389,19 @@ TEST_CASE("the second path and the gateways have metrics where they are used") {
 TEST_CASE("an address that does not lead to the primary has a metric") {
   NodeStatus status;
   failover::Verdict& verdict = status.pair.emplace().failover.verdict;
-  CHECK(samples(node_with(core_stats(status))).at("tandemq_primary_reachable") == 1);
+  CHECK(samples_of_status(status).at("tandemq_primary_reachable") == 1);
   verdict.unreachable = "no address";
-  CHECK(samples(node_with(core_stats(status))).at("tandemq_primary_reachable") == 0);
+  CHECK(samples_of_status(status).at("tandemq_primary_reachable") == 0);
 }
 
 TEST_CASE("a witness has metrics where there is one, and an age once it has answered") {
   NodeStatus status;
   PairStatus& pair = status.pair.emplace();
-  CHECK_FALSE(core_stats(status).peer->witness_up.has_value());
+  CHECK_FALSE(samples_of_status(status).contains("tandemq_witness_up"));
   pair.witness.emplace();
-  CHECK_FALSE(core_stats(status).peer->witness_age.has_value());
+  CHECK_FALSE(samples_of_status(status).contains("tandemq_witness_age_seconds"));
   pair.witness = WitnessStatus{true, false, 250ms, "", {}};
-  const auto seen = samples(node_with(core_stats(status)));
+  const auto seen = samples_of_status(status);
   CHECK(seen.at("tandemq_witness_up") == 1);
   CHECK(seen.at("tandemq_witness_writable") == 0);
   CHECK(seen.at("tandemq_witness_age_seconds") == doctest::Approx(0.25));
