@@ -28,7 +28,7 @@ constexpr const char* kPrefix = "tandemq_";
 // Collects metric families in the order in which they are added.
 class MetricsPage {
  public:
-  // These add one value. Consecutive calls with the same name and different labels form one family.
+  // These add one value. Calls with the same name and different labels form one family.
   template <class Number>
   void gauge(const char* name, const char* help, Number value, Label label = {}) {
     if (omits_gauges_) return;
@@ -65,9 +65,10 @@ class MetricsPage {
  private:
   ClientMetric& add(const char* name, const char* help, MetricType type, Label label) {
     const std::string full = std::string(kPrefix) + name;
-    if (families_.empty() || families_.back().name != full)
-      families_.push_back({full, help, type, {}});
-    ClientMetric& metric = families_.back().metric.emplace_back();
+    auto family = std::ranges::find(families_, full, &MetricFamily::name);
+    if (family == families_.end())
+      family = families_.insert(family, MetricFamily{full, help, type, {}});
+    ClientMetric& metric = family->metric.emplace_back();
     if (!label.name.empty()) metric.label.push_back(std::move(label));
     return metric;
   }
@@ -161,7 +162,7 @@ void add_peer(MetricsPage& page, const PairStatus& pair) {
                *pair.failover.gateway_reachable ? 1 : 0);
 }
 
-void add_witness(MetricsPage& page, const WitnessStatus& witness) {
+void add_witness_metrics(MetricsPage& page, const WitnessStatus& witness) {
   page.gauge("witness_up", "1 while the witness responds and its record is usable.",
              witness.available ? 1 : 0);
   page.gauge("witness_writable", "1 as long as the witness has not refused a write.",
@@ -196,15 +197,15 @@ void add_net(MetricsPage& page, const NetStats& net) {
     if (net.has[static_cast<std::size_t>(metric.part)])
       page.counter(metric.name, metric.help, net.counts[i], {metric.label, metric.value});
   }
-  for (const CertificateStats& certificate : net.certificates)
+  for (const CertificateStats& certificate : net.certificates) {
     page.gauge("tls_certificate_expires_seconds",
                "Time until a listener's certificate expires; negative once it has.",
                to_seconds(certificate.expires_in), {"listener", certificate.listener});
-  for (const CertificateStats& certificate : net.certificates)
     page.gauge("tls_certificate_renewal_seconds",
                "How long before its end a listener's certificate is due for renewal.",
                to_seconds(renewal_period(certificate.validity)),
                {"listener", certificate.listener});
+  }
 }
 
 void add_state(MetricsPage& page, const StatusReport& broker) {
@@ -230,23 +231,23 @@ void add_state(MetricsPage& page, const StatusReport& broker) {
                broker.queue_levels[i], {"percent", std::to_string(QueueLevels::kPercent[i])});
   page.gauge("blocked_publishers", "Publishers that wait for room in a full queue.",
              broker.publishers_blocked);
-  for (const auto& [sink, stats] : broker.sinks)
+  for (const auto& [sink, stats] : broker.sinks) {
     page.gauge("sink_queued_messages", "Messages that a sink has not acknowledged.", stats.messages,
                {"sink", sink});
-  for (const auto& [sink, stats] : broker.sinks)
     page.gauge("sink_connected", "1 while a sink is connected.", stats.connected ? 1 : 0,
                {"sink", sink});
+  }
 }
 
 void add_messages(MetricsPage& page, const StatusReport& broker) {
   constexpr std::array kQos = {"0", "1", "2"};
   const Counters& counters = broker.counters;
-  for (std::size_t i = 0; i < kQos.size(); ++i)
+  for (std::size_t i = 0; i < kQos.size(); ++i) {
     page.counter("messages_received_total", "PUBLISH packets from clients, by QoS.",
                  counters.messages_received[i], {"qos", kQos[i]});
-  for (std::size_t i = 0; i < kQos.size(); ++i)
     page.counter("messages_sent_total", "PUBLISH packets to clients, by QoS.",
                  counters.messages_sent[i], {"qos", kQos[i]});
+  }
   page.counter("fast_path_messages_total",
                "Messages of busy publishers whose receivers were known without matching.",
                counters.messages_on_route);
@@ -326,19 +327,14 @@ void add_problem_counts(MetricsPage& page, const Problems::Counts& open) {
                {"kind", std::string(rule_of(static_cast<ProblemKind>(i)).name)});
 }
 
-void add_alerts(MetricsPage& page, const std::vector<AlertChannelStatus>& channels) {
-  const auto label = [](const AlertChannelStatus& one) {
-    return Label{"channel", std::string(one.name)};
-  };
-  for (const AlertChannelStatus& one : channels)
-    page.gauge("alert_channel_failing", "1 if the last attempt on an alert channel has failed.",
-               one.is_failing ? 1 : 0, label(one));
-  for (const AlertChannelStatus& one : channels)
-    page.counter("alerts_delivered_total", "Messages that an alert channel has delivered.",
-                 one.delivered, label(one));
-  for (const AlertChannelStatus& one : channels)
-    page.counter("alerts_dropped_total", "Messages that an alert channel has dropped.", one.dropped,
-                 label(one));
+void add_alert_channel(MetricsPage& page, const AlertChannelStatus& one) {
+  const Label label{"channel", std::string(one.name)};
+  page.gauge("alert_channel_failing", "1 if the last attempt on an alert channel has failed.",
+             one.is_failing ? 1 : 0, label);
+  page.counter("alerts_delivered_total", "Messages that an alert channel has delivered.",
+               one.delivered, label);
+  page.counter("alerts_dropped_total", "Messages that an alert channel has dropped.", one.dropped,
+               label);
 }
 
 // Adds the number of connected followers, and the largest lag among all followers.
@@ -359,46 +355,34 @@ void add_followers(MetricsPage& page, const std::vector<FollowerStatus>& followe
              to_seconds(worst.lag_time));
 }
 
-void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
-  const auto label = [](const BridgeReport& one) { return Label{"bridge", one.status.name}; };
-  for (const BridgeReport& one : bridges)
-    page.gauge("bridge_up", "1 while a bridge is connected to its other site.",
-               one.status.state == BridgeState::connected ? 1 : 0, label(one));
-  for (const BridgeReport& one : bridges)
-    page.gauge("bridge_queued_messages",
-               "Messages that the other site of a bridge has not acknowledged.", one.queued,
-               label(one));
-  for (const BridgeReport& one : bridges)
-    page.gauge("bridge_queued_bytes", "Bytes queued for a bridge, excluding those in flight.",
-               one.queued_bytes, label(one));
-  for (const BridgeReport& one : bridges)
-    page.counter("bridge_sent_total", "Messages to the other site of a bridge.",
-                 one.status.counts.sent, label(one));
-  for (const BridgeReport& one : bridges)
-    page.counter("bridge_received_total", "Messages from the other site of a bridge.",
-                 one.status.counts.received, label(one));
-  for (const BridgeReport& one : bridges)
-    page.counter("bridge_duplicates_total", "Duplicate or looped messages that a bridge received.",
-                 one.duplicates, label(one));
-  for (const BridgeReport& one : bridges)
-    page.counter("bridge_refused_total", "Messages that the other site of a bridge has refused.",
-                 one.status.counts.refused, label(one));
-  for (const BridgeReport& one : bridges)
-    page.gauge("bridge_refused_messages",
-               "Refused messages that are kept until an operator sends them again.",
-               one.refused_kept, label(one));
-  for (const BridgeReport& one : bridges)
-    page.counter("bridge_sessions_lost_total",
-                 "Sessions of a bridge that the other site has forgotten.",
-                 one.status.sessions_lost, label(one));
-  for (const BridgeReport& one : bridges)
-    page.counter(
-        "bridge_dropped_total",
-        "Messages that a bridge dropped: QoS 0 for a slow site, or incoming ones refused here.",
-        one.status.counts.dropped, label(one));
-  for (const BridgeReport& one : bridges)
-    page.counter("bridge_connects_total", "Connections to the other site of a bridge.",
-                 one.status.connects, label(one));
+void add_bridge_metrics(MetricsPage& page, const BridgeReport& one) {
+  const Label label{"bridge", one.status.name};
+  page.gauge("bridge_up", "1 while a bridge is connected to its other site.",
+             one.status.state == BridgeState::connected ? 1 : 0, label);
+  page.gauge("bridge_queued_messages",
+             "Messages that the other site of a bridge has not acknowledged.", one.queued, label);
+  page.gauge("bridge_queued_bytes", "Bytes queued for a bridge, excluding those in flight.",
+             one.queued_bytes, label);
+  page.counter("bridge_sent_total", "Messages to the other site of a bridge.",
+               one.status.counts.sent, label);
+  page.counter("bridge_received_total", "Messages from the other site of a bridge.",
+               one.status.counts.received, label);
+  page.counter("bridge_duplicates_total", "Duplicate or looped messages that a bridge received.",
+               one.duplicates, label);
+  page.counter("bridge_refused_total", "Messages that the other site of a bridge has refused.",
+               one.status.counts.refused, label);
+  page.gauge("bridge_refused_messages",
+             "Refused messages that are kept until an operator sends them again.", one.refused_kept,
+             label);
+  page.counter("bridge_sessions_lost_total",
+               "Sessions of a bridge that the other site has forgotten.", one.status.sessions_lost,
+               label);
+  page.counter(
+      "bridge_dropped_total",
+      "Messages that a bridge dropped: QoS 0 for a slow site, or incoming ones refused here.",
+      one.status.counts.dropped, label);
+  page.counter("bridge_connects_total", "Connections to the other site of a bridge.",
+               one.status.connects, label);
 }
 
 void add_core(MetricsPage& page, const CoreStats& core) {
@@ -406,12 +390,12 @@ void add_core(MetricsPage& page, const CoreStats& core) {
   add_store(page, core);
   if (const std::optional<PairStatus>& pair = core.status.pair) {
     add_peer(page, *pair);
-    if (pair->witness) add_witness(page, *pair->witness);
+    if (pair->witness) add_witness_metrics(page, *pair->witness);
     if (core.status.leads && !pair->follower_listen.empty()) add_followers(page, pair->followers);
     if (pair->relay) add_relay(page, *pair->relay);
   }
   add_net(page, core.net);
-  add_alerts(page, core.alert_channels);
+  for (const AlertChannelStatus& one : core.alert_channels) add_alert_channel(page, one);
 }
 
 }  // namespace
@@ -438,7 +422,8 @@ std::string metrics_text(const NodeStats& node, const CommitTimings& timings) {
   // between a takeover and the next scrape.
   if (!node.core->broker) page.omit_gauges();
   const StatusReport broker = node.core->broker.value_or(StatusReport());
-  add_bridges(page, node.core->broker ? node.bridges : node.core->idle_bridges);
+  for (const BridgeReport& one : node.core->broker ? node.bridges : node.core->idle_bridges)
+    add_bridge_metrics(page, one);
   add_state(page, broker);
   add_messages(page, broker);
   add_events(page, broker.counters);
