@@ -5,6 +5,7 @@
 #include "admin/http/merged_rows.hpp"
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
+#include "outbound/json_reply.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -27,8 +28,7 @@ constexpr std::size_t kMergedStreamsMax = 4;
 
 // Returns the command that an entry of POST /v1/streams names, or null.
 const Command* stream_entry_command(const Json& entry) {
-  if (!entry.contains("command") || !entry.at("command").is_string()) return nullptr;
-  return find_command(text_of(entry, "command"));
+  return find_command(string_member(entry, "command"));
 }
 
 // Returns the command of such an entry, or null unless the command is live and only reads.
@@ -71,24 +71,6 @@ std::string take_password(Json& arguments) {
   return password;
 }
 
-// Counts as one running stream during its lifetime.
-class StreamSlot {
- public:
-  // Returns null if `max` streams are running already.
-  static std::shared_ptr<StreamSlot> take(std::atomic<int>& count, int max) {
-    if (count.fetch_add(1) < max) return std::make_shared<StreamSlot>(count);
-    --count;
-    return nullptr;
-  }
-  explicit StreamSlot(std::atomic<int>& count) : count_(count) {}
-  ~StreamSlot() { --count_; }
-  StreamSlot(const StreamSlot&) = delete;
-  StreamSlot& operator=(const StreamSlot&) = delete;
-
- private:
-  std::atomic<int>& count_;
-};
-
 std::string command_name_at(const std::string& path) {
   std::string name = path.substr(std::min(kCommandPath.size(), path.size()));
   std::replace(name.begin(), name.end(), '/', ' ');
@@ -102,8 +84,7 @@ const Command* command_at(const std::string& path) {
 }
 
 void respond_json(OutgoingResponse& response, int status, const Json& body) {
-  response.status = status;
-  response.set_content(json_text(body) + "\n", kJsonType);
+  response.set_content(status, json_text(body) + "\n", kJsonType);
 }
 
 CommandDispatcher::CommandDispatcher(CommandHandlers handlers, CallReport report_call,
@@ -188,7 +169,6 @@ bool CommandDispatcher::start_download(std::string_view ticket, const std::strin
   call.command = "download";
   call.arguments = {{"file", file->name}, {"bytes", file->bytes}};
   report(std::move(call));
-  response.status = 200;
   response.set_header("Content-Disposition",
                       fmt::format("attachment; filename=\"{}\"", file->name));
   response.type = "application/x-tar";
@@ -275,8 +255,9 @@ std::string CommandDispatcher::start_rows(const RowsHandler& handler, const Json
                                           Command::Response kind,
                                           std::function<bool()> is_still_valid,
                                           OutgoingResponse& response) {
-  const std::shared_ptr<StreamSlot> place = StreamSlot::take(streams_, settings_.streams_max);
-  if (!place)
+  // Counts as one running stream during its lifetime.
+  const std::shared_ptr<void> place(nullptr, [this](void*) { --streams_; });
+  if (++streams_ > settings_.streams_max)
     return refuse(response, 503,
                   fmt::format("{} lists and streams are open already.", settings_.streams_max));
   Result<RowSource> source = handler(arguments);

@@ -136,10 +136,7 @@ void ConsoleRequest::route(OutgoingResponse& response) {
                           gets ? "Use GET here." : "Commands are sent as POST /v1/COMMAND.");
   }
   if (lists) return respond_json(response, 200, commands_json());
-  if (describes) {
-    response.status = 200;
-    return response.set_content(openapi_text(), "application/json");
-  }
+  if (describes) return response.set_content(200, openapi_text(), "application/json");
   if (request_.is_cross_origin())
     return refuse_console(response, 403,
                           "A page of another site must not use the web console. Behind a proxy, "
@@ -183,8 +180,7 @@ void ConsoleRequest::serve_file(OutgoingResponse& response) {
     response.status = 304;
     return;
   }
-  response.status = 200;
-  response.set_content(std::string(file->bytes), file->type);
+  response.set_content(200, std::string(file->bytes), file->type);
 }
 
 void ConsoleRequest::run_command(OutgoingResponse& response) {

@@ -2,6 +2,7 @@
 #include "admin/http/console_request.hpp"
 #include "base/fmt.hpp"
 #include "base/time.hpp"
+#include "outbound/json_reply.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -18,11 +19,6 @@ void refuse_access(OutgoingResponse& response, const ConsoleRefusal& refusal) {
                      : refusal.cause == Cause::paused ? 429
                                                       : 503;
   refuse_console(response, status, refusal.text);
-}
-
-// Returns "" unless the body is an object in which this field is a text.
-std::string login_field(const Result<Json>& body, const char* key) {
-  return body && body->contains(key) && body->at(key).is_string() ? text_of(*body, key) : "";
 }
 
 // A browser accepts the prefix __Host- only over TLS, and only from the host itself.
@@ -122,10 +118,10 @@ void ConsoleRequest::log_in(OutgoingResponse& response) {
   if (request_.content_length > kSmallBodyMax)
     return refuse_console(response, 413,
                           fmt::format("A login has at most {} bytes.", kSmallBodyMax));
-  const Result<Json> body = parse_json(request_.body);
-  const std::string code = login_field(body, "code");
-  const std::string user = login_field(body, "user");
-  const std::string password = login_field(body, "password");
+  const Json body = parse_json(request_.body).value_or(Json());
+  const std::string code = string_member(body, "code");
+  const std::string user = string_member(body, "user");
+  const std::string password = string_member(body, "password");
   if (code.empty() && (user.empty() || password.empty()))
     return refuse_console(response, 400,
                           "Send \"user\" and \"password\", or the \"code\" that 'tandemqctl "
@@ -190,12 +186,12 @@ Result<ConsoleSession> ConsoleRequest::confirm(const std::string& password) cons
 // The change ends all sessions of the account, so the caller gets a new one. Without that, the
 // password has changed all the same, and the next request asks for a login.
 void ConsoleRequest::change_password(OutgoingResponse& response) {
-  const Result<Json> body = parse_json(request_.body);
-  const std::string password = login_field(body, "new");
+  const Json body = parse_json(request_.body).value_or(Json());
+  const std::string password = string_member(body, "new");
   if (password.empty())
     return refuse_console(response, 400, "Send the passwords as \"old\" and \"new\".");
   AdminCall call = own_call("password");
-  const Result<ConsoleSession> checked = confirm(login_field(body, "old"));
+  const Result<ConsoleSession> checked = confirm(string_member(body, "old"));
   const Result<void> changed = checked.and_then(
       [&](const ConsoleSession& own) { return parts_.callbacks.set_password(own, password); });
   if (changed) {

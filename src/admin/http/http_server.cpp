@@ -1,5 +1,6 @@
 #include "admin/http/http_server.hpp"
 
+#include "access/digest.hpp"
 #include "admin/http/command_dispatcher.hpp"
 #include "admin/http/console_request.hpp"
 #include "admin/http/http_loop.hpp"
@@ -12,11 +13,9 @@
 
 #include <cerrno>
 #include <cstring>
-#include <string_view>
 #include <system_error>
 #include <utility>
 
-#include <openssl/crypto.h>
 #include <sys/socket.h>
 
 namespace tandemq {
@@ -52,20 +51,8 @@ Descriptor listen_on(const SocketAddress& address) {
   return listening;
 }
 
-void respond_text(OutgoingResponse& response, int status, const std::string& body,
-                  const char* type) {
-  response.status = status;
-  response.set_content(body, type);
-}
-
 void refuse(OutgoingResponse& response, int status, const std::string& message) {
-  respond_text(response, status, message + "\n", kTextType);
-}
-
-// Compares in constant time.
-bool is_token(std::string_view shown, std::string_view token) {
-  return shown.size() == token.size() &&
-         CRYPTO_memcmp(shown.data(), token.data(), token.size()) == 0;
+  response.set_content(status, message + "\n", kTextType);
 }
 
 }  // namespace
@@ -118,7 +105,7 @@ void HttpServer::Http::route(const IncomingRequest& request, OutgoingResponse& r
         fmt::format(
             "Without admin.http_token_file the host must be 'localhost' or an address, not '{}'.",
             host));
-  if (is_guarded && !token.empty() && !is_token(request.bearer, token)) {
+  if (is_guarded && !token.empty() && !equal_in_constant_time(request.bearer, token)) {
     response.set_header("WWW-Authenticate", "Bearer");
     return refuse(response, 401, "Send the token of admin.http_token_file as a Bearer token.");
   }
@@ -129,8 +116,8 @@ void HttpServer::Http::route(const IncomingRequest& request, OutgoingResponse& r
     response.set_header("Allow", "GET, HEAD");
     return refuse(response, 405, "Only GET is allowed here.");
   }
-  if (path == "/") return respond_text(response, 200, kIndex, kTextType);
-  if (path == "/metrics") return respond_text(response, 200, callbacks.metrics(), kMetricsType);
+  if (path == "/") return response.set_content(200, kIndex, kTextType);
+  if (path == "/metrics") return response.set_content(200, callbacks.metrics(), kMetricsType);
   if (path == "/status") {
     const Result<Json> status = callbacks.status();
     if (status) return respond_json(response, 200, *status);

@@ -34,7 +34,8 @@ struct OutgoingResponse {
   void set_header(std::string_view name, std::string_view value) {
     headers.emplace_back(name, value);
   }
-  void set_content(std::string bytes, std::string_view content_type) {
+  void set_content(int http_status, std::string bytes, std::string_view content_type) {
+    status = http_status;
     body = std::move(bytes);
     type = content_type;
   }

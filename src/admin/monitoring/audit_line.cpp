@@ -114,10 +114,6 @@ Json audit_fields(std::string_view event, Instant at, std::string_view node_id) 
   return fields;
 }
 
-std::string audit_json(const Json& fields) {
-  return json_text(fields);
-}
-
 std::string audit_text(const Json& fields) {
   return fmt::format("{} {} {}", fields.at("time").get<std::string>(),
                      fields.at("node").get<std::string>(), pairs_of(fields));

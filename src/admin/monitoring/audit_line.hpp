@@ -1,5 +1,5 @@
-// audit_line: builds the ordered fields of a line of the audit trail, and formats them as text, as
-// JSON or for the journal. The field names are an interface (docs/reference/audit.md), and must not
+// audit_line: builds the ordered fields of a line of the audit trail, and formats them as text
+// or for the journal. The field names are an interface (docs/reference/audit.md), and must not
 // change. Pure; any thread.
 #pragma once
 
@@ -33,8 +33,6 @@ Json audit_fields(const AdminCall& call, std::string_view node_id);
 // "audit_started".
 Json audit_fields(std::string_view event, Instant at, std::string_view node_id);
 
-// Formats the fields as one line of JSON, without a line feed.
-std::string audit_json(const Json& fields);
 // Formats the fields as one line of text, without a line feed.
 std::string audit_text(const Json& fields);
 // Formats the fields as a line of the normal log, without a line feed.

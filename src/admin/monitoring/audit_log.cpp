@@ -146,7 +146,7 @@ void AuditLog::add_line(const Waiting& waiting) {
   if (config_.destination == "journal") return write_journal(fields);
   if (std::exchange(torn_, false)) batch_ += "\n";
   if (active()) {
-    batch_ += config_.format == "json" ? audit_json(fields) : audit_text(fields);
+    batch_ += config_.format == "json" ? json_text(fields) : audit_text(fields);
   } else {
     batch_ += audit_log_line(fields);
   }

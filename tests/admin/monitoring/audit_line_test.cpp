@@ -31,7 +31,7 @@ AuditEvent denied() {
 }  // namespace
 
 TEST_CASE("a line of JSON has its fields in one order, and leaves out what there is not") {
-  CHECK(audit_json(audit_fields(denied(), "a")) ==
+  CHECK(json_text(audit_fields(denied(), "a")) ==
         R"({"time":"2023-11-14T22:13:20.123Z","node":"a","event":"publish_denied","client":"c 1",)"
         R"("user":"ann","address":"192.0.2.7:50123","listener":"mqtt://0.0.0.0:1883",)"
         R"("topic":"a/b=\"c\"","rule":7})");
@@ -41,7 +41,7 @@ TEST_CASE("a line of JSON has its fields in one order, and leaves out what there
   event.version = mqtt::Version::v5;
   event.reason = mqtt::ReasonCode::not_authorized;
   event.cause = "no";
-  CHECK(audit_json(audit_fields(event, "a")) ==
+  CHECK(json_text(audit_fields(event, "a")) ==
         R"({"time":"2023-11-14T22:13:20.123Z","node":"a","event":"login_refused","client":"",)"
         R"("mqtt":"5.0","reason_code":135,"reason":"no"})");
 }
@@ -64,7 +64,7 @@ TEST_CASE("a command names the process, its arguments and what came of it") {
   call.command = "publish";
   call.arguments =
       arguments_for_audit(*find_command("publish"), {{"topic", "t"}, {"payload", "secret"}});
-  CHECK(audit_json(audit_fields(call, "a")) ==
+  CHECK(json_text(audit_fields(call, "a")) ==
         R"({"time":"2023-11-14T22:13:20.123Z","node":"a","event":"admin_command","uid":1000,)"
         R"("pid":4711,"command":"publish","arguments":{"topic":"t","payload_size":6},)"
         R"("result":"ok"})");
@@ -90,6 +90,6 @@ TEST_CASE("C1 control characters are escaped in both formats") {
   AuditEvent event = denied();
   event.client_id = "c\xC2\x85";
   const Json fields = audit_fields(event, "a");
-  for (const std::string& line : {audit_text(fields), audit_json(fields)})
+  for (const std::string& line : {audit_text(fields), json_text(fields)})
     CHECK(line.find("\"c\\u0085\"") != std::string::npos);
 }
