@@ -1,5 +1,5 @@
 // ConsoleRequest: serves one request to the web console: the page and its files, the routes of a
-// session (console_session.cpp), GET /v1/commands or, with a session or an API token, a command
+// session, GET /v1/commands or, with a session or an API token, a command
 // (command_dispatcher.hpp). An error is {"error": {"code": ..., "text": "message"}}. Created by
 // HttpServer for each request; one worker thread.
 #pragma once
@@ -17,8 +17,6 @@ namespace tandemq {
 bool is_for_console(const IncomingRequest& request);
 // Fills in an error response in the console's format.
 void refuse_console(OutgoingResponse& response, int status, const std::string& message);
-// Returns the body of GET /v1/commands, which omits internal commands.
-Json commands_json();
 
 class ConsoleRequest {
  public:
@@ -42,7 +40,7 @@ class ConsoleRequest {
   void serve_session(OutgoingResponse& response);
   void run_command(OutgoingResponse& response);
 
-  // ---- console_session.cpp.
+  // ---- The routes of a session (login, session, renew, logout, password) and its cookie.
   // Sets `session_` from the Bearer token, the cookie or the proxy, or refuses and returns false.
   [[nodiscard]] bool authenticate(OutgoingResponse& response);
   [[nodiscard]] bool sign_on(OutgoingResponse& response);
