@@ -210,8 +210,8 @@ std::string short_option_advice(const Command& command, const std::string& word)
 // A dash and a letter must never become a payload, a topic or a name by mistake.
 Result<void> refuse_short_options(const Command& command, const std::vector<std::string>& words) {
   if (words.empty()) return {};
-  return failure("'{}' has no option {}.{} If it is an argument, put -- before it.", command.name,
-                 words.front(), short_option_advice(command, words.front()));
+  return failure("'{}' has no option {}.{} If it is an argument, put -- before it.",
+                 typed_name(command), words.front(), short_option_advice(command, words.front()));
 }
 
 Result<void> apply_positional(Request& request, const std::vector<std::string>& positional) {

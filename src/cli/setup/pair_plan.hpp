@@ -6,7 +6,7 @@
 //
 // This unit computes the files that turn two machines and a virtual IP into a pair, and the
 // settings of a follower at another site. `pair create` installs the files on both machines, and
-// `pair plan` prints them for tools such as Ansible. Pure.
+// `pair create --plan` prints them for tools such as Ansible. Pure.
 #pragma once
 
 #include "base/result.hpp"

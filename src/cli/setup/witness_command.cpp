@@ -85,7 +85,7 @@ Result<void> set_witness_of_both(const AdminClient& client, const Request& reque
       "This node has the change, but the other one has not completed it, so automatic failover may "
       "be off. {} Run 'tandemqctl witness {}' there.",
       asked ? "'journalctl -u tandemq-witness-change' on that node says why." : asked.error().text,
-      address.empty() ? "remove" : "add " + address);
+      address.empty() ? "delete" : "add " + address);
 }
 
 std::string witness_host(const JoiningMachine& machine) {
