@@ -106,7 +106,7 @@ Result<void> roll_out(const AdminClient& client, const NodeBefore& before, const
 
 // Returns whether the peer has the same values for these keys, or nullopt if it is not connected.
 std::optional<bool> peer_has_settings(const AdminClient& client, const SettingValues& values) {
-  const Json peer = part_of(client.ask("status").value_or(Json()), "peer");
+  const Json peer = part_of(client.ask("status").value_or(Json::object()), "peer");
   if (!peer.value("connected", false)) return std::nullopt;
   const Json keys = peer.value("different_settings", Json::array());
   return std::ranges::none_of(keys, [&](const Json& key) {
