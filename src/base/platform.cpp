@@ -25,6 +25,8 @@ constexpr std::array<AdviceRow, static_cast<std::size_t>(Advice::count)> kAdvice
      "starting."},
     {Advice::start_command, "systemctl start tandemq", "docker start CONTAINER",
      "kubectl scale statefulset NAME --replicas=N"},
+    {Advice::stop_command, "systemctl stop tandemq", "docker stop CONTAINER",
+     "kubectl scale statefulset NAME --replicas=0"},
     {Advice::start_peer,
      "Check the other machine, and start it there with 'systemctl start tandemq'",
      "Check the other node's machine, and start its container",

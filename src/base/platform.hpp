@@ -30,6 +30,7 @@ std::string_view platform_name(Platform one);
 enum class Advice : std::uint8_t {
   start_broker,         // "Start it with ...; ... shows why it stopped."
   start_command,        // "systemctl start tandemq"
+  stop_command,         // "systemctl stop tandemq"
   start_peer,           // "Check the other machine, and start it there with ..."
   disable_broker,       // "'systemctl disable tandemq'"
   activity_command,     // "'systemctl status tandemq'"

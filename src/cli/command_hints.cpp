@@ -2,6 +2,7 @@
 
 #include "admin/commands/command.hpp"
 #include "base/fmt.hpp"
+#include "base/platform.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
@@ -95,6 +96,13 @@ std::string command_for_noun(std::string_view noun) {
   return command_for_verb(noun, "list");
 }
 
+// Returns the command line that starts or stops the broker, if the words ask for that.
+std::string command_for_service(std::string_view verb, std::string_view noun) {
+  if (!noun.empty() && noun != "broker" && !noun.starts_with("tandemq")) return {};
+  if (verb == "start") return advice_for(Advice::start_command);
+  return verb == "stop" || verb == "shutdown" ? advice_for(Advice::stop_command) : "";
+}
+
 // Returns two words in lower case, which may be empty. "list-users" and "listUsers" count as two.
 std::vector<std::string> first_two_words(const std::vector<std::string>& words) {
   std::string spaced;
@@ -114,8 +122,9 @@ std::string command_by_meaning(const std::vector<std::string>& words) {
   for (const std::string& phrase : {join(parts, " "), parts[0], parts[1]})
     if (const auto tasks = meanings_in(kTaskSynonyms, phrase); !tasks.empty())
       return std::string(tasks.front());
-  const std::string command = command_for_verb(parts[0], parts[1]);
-  return command.empty() ? command_for_verb(parts[1], parts[0]) : command;
+  std::string command = command_for_verb(parts[0], parts[1]);
+  if (command.empty()) command = command_for_verb(parts[1], parts[0]);
+  return command.empty() ? command_for_service(parts[0], parts[1]) : command;
 }
 
 std::string command_by_noun(const std::vector<std::string>& words) {

@@ -141,14 +141,7 @@ Result<const Command*> take_command(std::vector<std::string>& positional) {
   if (const Command* command = take_name(positional)) return command;
   if (const std::string longer = commands_starting_with(join(positional, " ")); !longer.empty())
     return failure("'{}' needs one more word: {}.", join(positional, " "), longer);
-  const std::string choices = commands_starting_with(positional.front());
-  const std::string nearest = nearest_command(positional);
-  const std::string guess = nearest.empty() ? "" : fmt::format(" Did you mean '{}'?", nearest);
-  if (!choices.empty())
-    return failure("Unknown command '{} {}'.{} These exist: {}.", positional[0], positional[1],
-                   guess, choices);
-  return failure("Unknown command '{}'.{} Run 'tandemqctl --help' for a list.", positional.front(),
-                 guess);
+  return failure(unknown_command_error(positional));
 }
 
 // Converts the text to the argument's type. An invalid number stays text, so that check_arguments()
@@ -300,6 +293,17 @@ Request take_common_options(std::vector<Option>& options) {
 }
 
 }  // namespace
+
+std::string unknown_command_error(const std::vector<std::string>& words) {
+  const std::string choices = commands_starting_with(words.front());
+  const std::string nearest = nearest_command(words);
+  const std::string guess = nearest.empty() ? "" : fmt::format(" Did you mean '{}'?", nearest);
+  if (!choices.empty() && words.size() > 1)
+    return fmt::format("Unknown command '{} {}'.{} These exist: {}.", words[0], words[1], guess,
+                       choices);
+  return fmt::format("Unknown command '{}'.{} Run 'tandemqctl --help' for a list.", words.front(),
+                     guess);
+}
 
 Result<Request> parse_request(const std::vector<std::string>& words) {
   Result<SplitWords> parts = split_arguments(words);

@@ -35,5 +35,7 @@ struct Request {
 // Parses the words after the program's name. Options may appear anywhere, and "--" ends them. The
 // error explains the mistake and shows the correct usage.
 Result<Request> parse_request(const std::vector<std::string>& words);
+// Returns the error for one or more words that name no command, with a suggestion if there is one.
+std::string unknown_command_error(const std::vector<std::string>& words);
 
 }  // namespace tandemq

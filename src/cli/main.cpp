@@ -3,6 +3,7 @@
 #include "base/components.hpp"
 #include "base/fmt.hpp"
 #include "base/platform.hpp"
+#include "base/text.hpp"
 #include "base/version.hpp"
 #include "cli/command_line.hpp"
 #include "cli/completion.hpp"
@@ -24,9 +25,11 @@ namespace {
 
 int help(const Request& request) {
   const std::string text = help_text(request.topic);
-  if (text.empty())
+  if (text.empty()) {
+    const auto words = split(request.topic, ' ');
     return print_usage_error(
-        fmt::format("Unknown command '{}'. Run 'tandemqctl --help' for a list.", request.topic));
+        unknown_command_error(std::vector<std::string>(words.begin(), words.end())));
+  }
   print_text(text);
   return kExitOk;
 }

@@ -36,6 +36,9 @@ TEST_CASE("the words of other tools lead to the right command") {
       {"bridges", "bridge list"},
       {"bridge status", "bridge list"},
       {"bridge stop west", "bridge pause"},
+      {"stop bridge west", "bridge pause"},
+      {"start", "systemctl start tandemq"},
+      {"stop broker", "systemctl stop tandemq"},
       {"logs", "events"},
       {"stats", "status"},
       {"settings", "config show"},
@@ -46,6 +49,7 @@ TEST_CASE("the words of other tools lead to the right command") {
     const Result<Request> request = parse_request(split_words(guess.first));
     REQUIRE_FALSE(request.has_value());
     CHECK(request.error().text.find("Did you mean '" + guess.second + "'?") != std::string::npos);
+    CHECK(request.error().text == unknown_command_error(split_words(guess.first)));
   }
 }
 
