@@ -236,7 +236,7 @@ int check_db(const std::string& path, const MosquittoDbOptions& info) {
   const auto report = read_db(path, info, {[&](Line&&) { ++count; }, [](Line&&) {}});
   if (!report) return print_error(report.error());
   for (const std::string& note : *report) print_note(note);
-  std::cerr << count << " lines would be imported.\n";
+  print_note(fmt::format("{} lines would be imported.", count));
   return kExitOk;
 }
 
@@ -283,12 +283,12 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
   for (const std::string& note : *report) print_note(note);
   target->note_session_expiry();
   if (bridges.is_open())
-    std::cerr << "The sessions of bridges are in " << target->bridges_path() << ".\n";
+    print_note(fmt::format("The sessions of bridges are in {}.", target->bridges_path()));
   Printer printer(*request.command, request.json, false, stdout_screen());
   std::cerr << printer.add_line(json_text(sender.totals()), info.now);
   if (target->is_offline())
-    std::cerr << "The import is complete. Start the broker now: "
-              << advice_for(Advice::start_command) << "\n";
+    print_note("The import is complete. Start the broker now: " +
+               advice_for(Advice::start_command));
   return sender.refused_count() == 0 ? kExitOk : kExitFailure;
 }
 

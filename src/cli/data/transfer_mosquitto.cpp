@@ -16,7 +16,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <iostream>
 #include <utility>
 #include <vector>
 
@@ -142,19 +141,22 @@ Result<void> install_conf(const AdminClient& client, const Json& arguments,
 }
 
 // Translates the configuration, and writes or prints the result.
-Result<MosquittoConf> import_conf(const AdminClient& client, const Json& arguments,
+Result<MosquittoConf> import_conf(const AdminClient& client, const Request& request,
                                   const TranslationPaths& paths) {
+  const Json& arguments = request.arguments;
   const MosquittoTarget target = mosquitto_target(client, paths.out, text_of(arguments, "config"));
   auto conf = read_conf(paths.conf, target);
   if (!conf) return conf;
-  std::cerr << sanitize_lines(report_of(*conf));
+  const std::string report = report_of(*conf);
+  for (const std::string_view line : split_lines(report)) print_note(std::string(line));
   if (!paths.out.empty() && !arguments.value("dry_run", false))
     return install_conf(client, arguments, *conf, paths, target).and_then([&] { return conf; });
   const std::string text = translated_text(*conf, paths);
   const bool is_terminal = stdout_screen().columns > 0;  // A file needs the exact bytes.
-  std::cout << (is_terminal ? sanitize_lines(text) : text) << std::flush;
+  const std::string shown = is_terminal ? sanitize_lines(text) : text;
+  print_text(request.json ? json_text(Json{{"config", text}}) + "\n" : shown);
   if (paths.out.empty() && !conf->files.empty())
-    std::cerr << "\nSome of these files are new. --out=FILE writes them.\n";
+    print_note("\nSome of these files are new. --out=FILE writes them.");
   return conf;
 }
 
@@ -190,7 +192,7 @@ int run_import_mosquitto(const AdminClient& client, const Request& request) {
   MosquittoDbOptions info;
   info.now = request.now;
   if (!paths.conf.empty()) {
-    const auto conf = import_conf(client, arguments, paths);
+    const auto conf = import_conf(client, request, paths);
     if (!conf) return print_error(conf.error());
     if (db_path.empty()) db_path = conf->database;
     info.queue_max = queue_max_of(*conf);
