@@ -5,11 +5,11 @@
 #include "base/text.hpp"
 #include "cli/setup/pair_code.hpp"
 #include "cli/setup/pair_plan.hpp"
+#include "os/entropy.hpp"
 
+#include <algorithm>
 #include <array>
 #include <set>
-
-#include <openssl/rand.h>
 
 namespace tandemq {
 namespace {
@@ -19,10 +19,9 @@ using Clock = std::chrono::steady_clock;
 constexpr Minutes kJoinTimeout = 30min;
 constexpr std::size_t kWrongCodesShownMax = 10;
 
-Result<std::string> random_pair_code() {
+std::string random_pair_code() {
   std::array<std::uint8_t, kPairCodeSize> random{};
-  if (RAND_bytes(random.data(), static_cast<int>(random.size())) != 1)
-    return failure("OpenSSL has no random bytes.");
+  std::copy_n(Entropy().take().begin(), random.size(), random.begin());
   return make_pair_code(random);
 }
 
@@ -69,9 +68,7 @@ int invite(const Invitation& invitation) {
     const auto listener = listen_for_join(invitation.port);  // The broker needs the port later.
     if (!listener) return tl::unexpected(listener.error());
     if (code.empty()) {
-      auto fresh = random_pair_code();
-      if (!fresh) return tl::unexpected(fresh.error());
-      code = std::move(*fresh);
+      code = random_pair_code();
       const auto left = std::chrono::ceil<Minutes>(deadline - Clock::now());
       invitation.print(
           fmt::format("On the other machine, within {} minutes:   tandemqctl pair join {} {}{}",

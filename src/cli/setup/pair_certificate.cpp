@@ -9,6 +9,7 @@
 #include "config/tls/expiry.hpp"
 #include "config/tls/tls_chain.hpp"
 #include "config/tls/tls_files.hpp"
+#include "os/entropy.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -22,7 +23,6 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
-#include <openssl/rand.h>
 #include <openssl/rsa.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
@@ -172,9 +172,8 @@ Result<CertificatePair> make_pair_ca() {
   X509* const made = certificate.get();
   const Bio pem = text_writer();
   // Clients find a CA by its name, and one client may trust several pairs.
-  std::uint32_t number = 0;
+  const auto number = static_cast<std::uint32_t>(Entropy().take_number());
   const bool done = key != nullptr && made != nullptr && pem != nullptr &&
-                    RAND_bytes(reinterpret_cast<unsigned char*>(&number), sizeof number) == 1 &&
                     fill(made, made, key.get(), fmt::format("tandemq CA {}", number)) &&
                     X509_gmtime_adj(X509_getm_notAfter(made), kValidity.count()) != nullptr &&
                     add(made, made, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&

@@ -7,6 +7,7 @@
 #include "config/config.hpp"
 #include "config/shared_settings.hpp"
 #include "config/text_files.hpp"
+#include "os/entropy.hpp"
 #include "os/path_owner.hpp"
 #include "replication/follower_key.hpp"
 
@@ -14,8 +15,6 @@
 #include <filesystem>
 #include <map>
 #include <system_error>
-
-#include <openssl/rand.h>
 
 namespace tandemq {
 namespace {
@@ -25,12 +24,9 @@ constexpr std::string_view kRules =
     "# everything until you replace this line.\n"
     "pattern readwrite #\n";
 
-Result<std::string> random_hex() {
+std::string random_hex() {
   constexpr std::size_t kSize = 32;
-  std::string bytes(kSize, '\0');
-  if (RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), kSize) != 1)
-    return failure("OpenSSL has no random bytes.");
-  return encode_hex(bytes) + "\n";
+  return encode_hex(Entropy().take_bytes(kSize)) + "\n";
 }
 
 bool has_path(const std::vector<std::string>& paths, const std::string& path) {
@@ -77,10 +73,8 @@ Result<std::vector<ConfigFile>> certificate_files(const std::vector<std::string>
 Result<std::vector<ConfigFile>> common_files(const Config& config,
                                              const std::vector<std::string>& names) {
   std::vector<ConfigFile> files;
-  const auto keep = [&](const std::string& path, const Result<std::string>& fresh) {
-    const auto old = read_text_file(path);
-    files.push_back({path, old ? *old : fresh.value_or("")});
-    return old || fresh;
+  const auto keep = [&](const std::string& path, const std::string& fresh) {
+    files.push_back({path, read_text_file(path).value_or(fresh)});
   };
   // A pair that was made by hand has a secret, perhaps in a directory of the broker's user.
   const OwnedPath secret_file(config.replication.secret_file);
@@ -88,8 +82,8 @@ Result<std::vector<ConfigFile>> common_files(const Config& config,
   if (!secret && !config.replication.secret_file.empty())
     return failure(secret_file.with_original_path(secret.error().text));
   if (secret) files.push_back({kPairSecret, *secret});
-  if ((!secret && !keep(kPairSecret, random_hex())) || !keep(kPairToken, random_hex()))
-    return failure("OpenSSL has no random bytes.");
+  if (!secret) keep(kPairSecret, random_hex());
+  keep(kPairToken, random_hex());
   const auto certificates = certificate_files(names);
   if (!certificates) return certificates;
   files.insert(files.end(), certificates->begin(), certificates->end());
@@ -110,11 +104,9 @@ Result<std::vector<ConfigFile>> follower_files(const Config& config,
   if (!files) return files;
   const auto key = follower_key_text(config);
   if (!key) return tl::unexpected(key.error());
-  const auto token = random_hex();
-  if (!token) return tl::unexpected(token.error());
   for (ConfigFile& one : *files) {
     if (one.path == kPairSecret) one = {kFollowerKey, *key};
-    if (one.path == kPairToken) one.content = *token;
+    if (one.path == kPairToken) one.content = random_hex();
   }
   std::erase_if(*files, [](const ConfigFile& one) { return one.path == kPairCaKey; });
   return files;

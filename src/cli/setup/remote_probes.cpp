@@ -2,6 +2,7 @@
 
 #include "config/text_files.hpp"
 #include "failover/witness/make_witness.hpp"
+#include "os/entropy.hpp"
 #include "os/path_owner.hpp"
 #include "replication/follower_key.hpp"
 #include "replication/peer_link.hpp"
@@ -9,7 +10,6 @@
 #include <utility>
 
 #include <asio/io_context.hpp>
-#include <openssl/rand.h>
 
 namespace tandemq {
 namespace {
@@ -76,9 +76,7 @@ Result<Term> probe_term(const Config& config, const std::string& address,
   if (!tls) return tl::unexpected(tls.error());
   Result<Term> term;
   for (const std::string& key : *keys) {
-    std::string nonce(kNonceBytes, '\0');
-    if (RAND_bytes(reinterpret_cast<unsigned char*>(nonce.data()), kNonceBytes) != 1)
-      return failure("OpenSSL has no random bytes");
+    const std::string nonce = Entropy().take_bytes(kNonceBytes);
     asio::io_context io;
     PeerDialler dialler(io);
     auto socket = dial_once(io, dialler, address);
