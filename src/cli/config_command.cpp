@@ -4,7 +4,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "cli/config_pull.hpp"
-#include "cli/data/offline_config.hpp"
+#include "cli/data/offline.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/terminal.hpp"

@@ -10,10 +10,8 @@
 #include "cli/config_pull.hpp"
 #include "cli/container_commands.hpp"
 #include "cli/data/backup_create.hpp"
-#include "cli/data/backup_restore.hpp"
 #include "cli/data/backup_schedule.hpp"
 #include "cli/data/offline.hpp"
-#include "cli/data/offline_config.hpp"
 #include "cli/data/transfer.hpp"
 #include "cli/doctor/doctor.hpp"
 #include "cli/handlers.hpp"
@@ -25,7 +23,6 @@
 #include "cli/setup/keepalived_command.hpp"
 #include "cli/setup/node_change.hpp"
 #include "cli/setup/pair_wire.hpp"
-#include "cli/setup/witness_command.hpp"
 #include "cli/setup/witness_machine.hpp"
 #include "cli/status_screen.hpp"
 #include "cli/terminal.hpp"
@@ -109,6 +106,37 @@ int run_console(const AdminClient& client, const Request& request) {
   return run_on_broker(client, request, arguments);
 }
 
+int run_admin_change(const AdminClient& client, const Request& request) {
+  Json arguments = request.arguments;
+  if (request.command->name == "admin add" || !arguments.contains("role")) {
+    const auto password = read_password();
+    if (!password) return print_error(password.error());
+    arguments["new_password"] = *password;
+  }
+  return print_rows(request, client.ask_rows(request.command->name, arguments));
+}
+
+// Only the token goes to the standard output, so that a script can capture it.
+int run_token_create(const AdminClient& client, const Request& request) {
+  const auto rows = client.ask_rows(request.command->name, request.arguments);
+  if (!rows || request.json || rows->empty() || !rows->back().contains("token"))
+    return print_rows(request, rows);
+  for (const Json& row : *rows) print_note(text_of(row, "change"));
+  print_line(text_of(rows->back(), "token"));
+  return kExitOk;
+}
+
+// Reads the password of the mail server from the terminal.
+int run_alert_set(const AdminClient& client, const Request& request) {
+  Json arguments = request.arguments;
+  if (!text_of(arguments, "smtp_user").empty()) {
+    const auto password = read_password();
+    if (!password) return print_error(password.error());
+    arguments["smtp_password"] = *password;
+  }
+  return print_rows(request, client.ask_rows(request.command->name, arguments));
+}
+
 int run_publish(const AdminClient& client, const Request& request) {
   Json arguments = request.arguments;
   if (const std::string path = request.payload_stdin ? "-" : request.file; !path.empty()) {
@@ -182,13 +210,6 @@ int run_with_rules(const AdminClient& client, const Request& request) {
   return kExitOk;
 }
 
-// Returns a function that prints the steps of a command once that command has run for a second.
-OnProgress late_progress() {
-  return [begin = std::chrono::steady_clock::now()](const std::string& text) {
-    if (std::chrono::steady_clock::now() - begin >= 1s) print_note(text);
-  };
-}
-
 int run_backup_create(const AdminClient& client, const Request& request) {
   // The settings of a container come from outside, and a restore could not put them back.
   const bool with_config = !request.arguments.value("store_only", false) && !in_container();
@@ -204,25 +225,13 @@ int run_backup_schedule(const AdminClient&, const Request& request) {
   return print_record(request, schedule_backups(request.arguments, request.now));
 }
 
-int run_backup_restore(const AdminClient& client, const Request& request) {
-  return print_record(request,
-                      restore_from_backup(client, request.arguments, request.now, late_progress()));
-}
-
 int run_nightly_backup(const AdminClient& client, const Request& request) {
   return print_record(request, run_scheduled_backup(client, request.now, late_progress()));
 }
 
-template <bool verifies>
 int run_store(const AdminClient& client, const Request& request) {
-  if (!request.arguments.contains("data_dir"))
-    return run_on_broker(client, request, request.arguments);
-  const auto report =
-      inspect_store(text_of(request.arguments, "data_dir"), verifies, late_progress());
-  if (!report) return print_error(report.error());
-  print_record(request, report->record);
-  for (const std::string& finding : report->findings) print_error(finding);
-  return report->findings.empty() ? kExitOk : kExitFailure;
+  if (request.arguments.contains("data_dir")) return run_offline_store(request);
+  return run_on_broker(client, request, request.arguments);
 }
 
 // Prints only the value, so that a script can use it.
@@ -277,7 +286,8 @@ int run_pair_add(const AdminClient& client, const Request& request) {
 
 template <ChangePlanner plan>
 int run_change(const AdminClient& client, const Request& request) {
-  return run_node_change(client, request, plan);
+  if (const auto root = check_root(); !root) return print_error(root.error());
+  return print_message(request, change_node(client, request, plan));
 }
 
 // A witness has no admin socket, so tandemqctl itself says how it is.
@@ -334,8 +344,8 @@ constexpr CliCommand kCliCommands[] = {
     {"acl set", run_with_rules},
     {"publish", run_publish},
     {"retained delete", run_retained_delete},
-    {"store info", run_store<false>},
-    {"store verify", run_store<true>},
+    {"store info", run_store},
+    {"store verify", run_store},
     {"backup create", run_backup_create},
     {"backup schedule", run_backup_schedule},
     {"backup restore", run_backup_restore},

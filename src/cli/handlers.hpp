@@ -7,9 +7,6 @@
 
 namespace tandemq {
 
-int run_admin_change(const AdminClient& client, const Request& request);
-int run_token_create(const AdminClient& client, const Request& request);
-int run_alert_set(const AdminClient& client, const Request& request);
 int run_wait(const AdminClient& client, const Request& request);
 int run_health(const AdminClient& client, const Request& request);
 int run_verify(const AdminClient& client, const Request& request);
@@ -25,5 +22,9 @@ int run_add_follower(const AdminClient& client, const Request& request);
 int run_site_follow(const AdminClient& client, const Request& request);
 int run_site_switchover(const AdminClient& client, const Request& request);
 int run_tls_issue(const AdminClient& client, const Request& request);
+int run_backup_restore(const AdminClient& client, const Request& request);
+int run_add_witness(const AdminClient& client, const Request& request);
+int run_remove_witness(const AdminClient& client, const Request& request);
+int run_witness_apply(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

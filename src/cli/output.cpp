@@ -4,6 +4,7 @@
 #include "cli/printer.hpp"
 #include "cli/terminal.hpp"
 
+#include <chrono>
 #include <iostream>
 
 namespace tandemq {
@@ -72,6 +73,12 @@ int print_message(const Request& request, const Result<std::string>& message) {
   if (!message) return print_error(message.error());
   print_line(request.json ? json_text(Json{{"done", *message}}) : *message);
   return kExitOk;
+}
+
+OnProgress late_progress() {
+  return [begin = std::chrono::steady_clock::now()](const std::string& text) {
+    if (std::chrono::steady_clock::now() - begin >= 1s) print_note(text);
+  };
 }
 
 }  // namespace tandemq

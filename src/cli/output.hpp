@@ -19,6 +19,8 @@ inline constexpr int kExitUsage = 2;    // The command line is wrong, or no brok
 
 // Receives a description of each step of a long command.
 using OnProgress = std::function<void(const std::string&)>;
+// Returns a function that prints the steps of a command once that command has run for a second.
+OnProgress late_progress();
 
 // From now on, writes each error as {"error": TEXT} and each note as {"note": TEXT}, on one line.
 // Both stay on the standard error, because the standard output may carry a backup or an export.

@@ -1,9 +1,11 @@
-#include "cli/data/backup_restore.hpp"
-
+// Runs `backup restore`. With --data-dir it restores only the store. Otherwise it restores this
+// machine: it stops the broker, replaces the configuration and the store, and starts the services.
+// It blocks the main thread.
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "cli/data/backup_config.hpp"
 #include "cli/data/backup_schedule.hpp"
+#include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
@@ -264,8 +266,8 @@ class MachineRestore {
   Config config_;           // The settings with which the broker will start.
 };
 
-}  // namespace
-
+// Restores the backup, and returns the record to print. If the store cannot be restored, the
+// machine's configuration is put back.
 Result<Json> restore_from_backup(const AdminClient& client, const Json& arguments, Instant now,
                                  const OnProgress& progress) {
   if (text_of(arguments, "file") == "-" && !arguments.contains("data_dir"))
@@ -279,6 +281,13 @@ Result<Json> restore_from_backup(const AdminClient& client, const Json& argument
   if (arguments.contains("config"))
     return failure("--data-dir restores only the store, so --config does not apply.");
   return restore_backup(*order, progress).map([](const Restored& one) { return to_json(one); });
+}
+
+}  // namespace
+
+int run_backup_restore(const AdminClient& client, const Request& request) {
+  return print_record(request,
+                      restore_from_backup(client, request.arguments, request.now, late_progress()));
 }
 
 }  // namespace tandemq

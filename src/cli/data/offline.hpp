@@ -1,24 +1,15 @@
-// Runs `store info` and `store verify` on the files of a stopped broker. If root runs them, the
-// process becomes the owner of the store. It blocks the main thread.
+// Runs commands on the files of a stopped broker, without changing its log. Each request has the
+// argument "data_dir". If root runs them, the process becomes the owner of the data. The functions
+// block the main thread, and return the exit status.
 #pragma once
 
-#include "base/json.hpp"
-#include "base/result.hpp"
-#include "cli/output.hpp"
-
-#include <string>
-#include <vector>
+#include "cli/command_line.hpp"
 
 namespace tandemq {
 
-struct StoreReport {
-  Json record;
-  std::vector<std::string> findings;  // A message for each damaged part.
-};
-
-// Returns the sizes of the store in `data_dir`. With `verifies`, it checks the whole store instead
-// and returns the damage that it finds. Only that check calls `progress`.
-Result<StoreReport> inspect_store(const std::string& data_dir, bool verifies,
-                                  const OnProgress& progress);
+// Prints the sizes of the store for `store info`, or checks the whole store for `store verify`.
+int run_offline_store(const Request& request);
+// Runs `config history` or `config rollback`.
+int run_offline_config(const Request& request);
 
 }  // namespace tandemq

@@ -160,9 +160,4 @@ Result<std::string> change_node(const AdminClient& client, const Request& reques
   return "Now " + outcome_of(client, *change);
 }
 
-int run_node_change(const AdminClient& client, const Request& request, ChangePlanner plan) {
-  return print_message(request,
-                       check_root().and_then([&] { return change_node(client, request, plan); }));
-}
-
 }  // namespace tandemq

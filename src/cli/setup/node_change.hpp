@@ -46,8 +46,6 @@ using ChangePlanner = Result<NodeChange> (*)(const AdminClient&, const Request&,
 // a message. Needs root. --dry-run only checks; --alone allows a primary without its standby.
 Result<std::string> change_node(const AdminClient& client, const Request& request,
                                 ChangePlanner plan);
-// Calls change_node(), prints its result, and returns the exit status.
-int run_node_change(const AdminClient& client, const Request& request, ChangePlanner plan);
 
 // Returns the change of a node's address, the replication network or failover.gateway.
 Result<NodeChange> plan_pair_set(const AdminClient&, const Request&, const NodeBefore&);

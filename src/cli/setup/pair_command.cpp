@@ -17,7 +17,6 @@
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/pair_wire.hpp"
 #include "cli/setup/remote_probes.hpp"
-#include "cli/setup/witness_command.hpp"
 #include "cli/setup/witness_machine.hpp"
 #include "config/command_words.hpp"
 #include "config/files.hpp"

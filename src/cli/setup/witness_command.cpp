@@ -1,9 +1,11 @@
-#include "cli/setup/witness_command.hpp"
-
+// The commands for the built-in witness. Root on one node cannot edit the files of the other, so a
+// node changes its own settings first, and then asks the other one through the broker. There,
+// tandemq-witness-change.service makes the same change. The functions block the main thread.
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "cli/config_pull.hpp"
+#include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
@@ -186,6 +188,7 @@ int run_remove_witness(const AdminClient& client, const Request& request) {
   return print_message(request, done.map([] { return std::string("The pair has no witness."); }));
 }
 
+// Runs `witness apply`, which makes the change that the other node has requested.
 // The broker has written the file, so root reads it with the broker's rights, and validates it.
 int run_witness_apply(const AdminClient& client, const Request& request) {
   if (const auto root = check_root(); !root) return print_error(root.error());
