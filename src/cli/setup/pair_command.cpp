@@ -12,7 +12,6 @@
 #include "cli/setup/pair_certificate.hpp"
 #include "cli/setup/pair_code.hpp"
 #include "cli/setup/pair_files.hpp"
-#include "cli/setup/pair_listeners.hpp"
 #include "cli/setup/pair_node.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/pair_wire.hpp"

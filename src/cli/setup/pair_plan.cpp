@@ -4,7 +4,6 @@
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "cli/setup/keepalived_choice.hpp"
-#include "cli/setup/pair_listeners.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/old_settings.hpp"
 #include "config/options/options.hpp"
@@ -68,6 +67,60 @@ std::pair<std::string, std::string> second_path(const NetworkAddress& first_own,
 
 std::string line_of(std::string_view key, const std::string& value) {
   return fmt::format("{} = {}\n", key, value);
+}
+
+bool has_public_listener(const Config& config, bool secure) {
+  return std::ranges::any_of(config.listeners, [&](const ListenerConfig& one) {
+    return !is_local(one) && !one.websocket && one.tls.has_value() == secure;
+  });
+}
+
+std::string url_with_host(const ListenerConfig& listener, const std::string& host) {
+  const std::size_t rest = listener.url.find_first_of("/?", listener.url.find("//") + 2);
+  return fmt::format("{}://{}{}", listener.scheme, format_host_port(host, listener.port),
+                     rest == std::string::npos ? "" : listener.url.substr(rest));
+}
+
+// Returns the listeners that `config` lacks for clients that connect to `address`. In a new pair,
+// each wildcard listener of the other address family gets a twin with the same parameters.
+std::string missing_listeners(const Config& config, const std::string& address) {
+  std::string text;
+  std::vector<ListenerConfig> listeners = config.listeners;
+  const auto add = [&](const std::string& url) {
+    text += line_of("listener", url);
+    listeners.push_back(parse_listener_url(url).value_or(ListenerConfig()));
+  };
+  if (!has_public_listener(config, false)) add(fmt::format("mqtt://0.0.0.0:{}", kMqttPort));
+  if (!has_public_listener(config, true))
+    add(fmt::format("mqtts://0.0.0.0:{}?cert={}&key={}", kMqttTlsPort, kPairCert, kPairKey));
+  const std::string wildcard = wildcard_for(address);
+  for (const ListenerConfig& listener : listeners) {
+    const bool has_twin = std::ranges::any_of(listeners, [&](const ListenerConfig& other) {
+      return other.port == listener.port && wildcard_for(other.host) == wildcard;
+    });
+    if (config.replication.peer.empty() && is_shared(listener, Config{}) && !has_twin)
+      text += line_of("listener", url_with_host(listener, wildcard));
+  }
+  return text;
+}
+
+// Returns the first node's listeners on wildcard addresses. Its other addresses do not exist at
+// another site, so if it has only such listeners, they are moved to a wildcard address.
+std::string follower_listeners(const Config& config) {
+  std::string everywhere;
+  std::string moved;
+  std::vector<std::uint16_t> ports;
+  for (const ListenerConfig& listener : config.listeners) {
+    if (is_local(listener)) continue;
+    if (is_shared(listener, Config{})) {
+      everywhere += line_with_old_names("listener", listener.url);
+    } else if (std::find(ports.begin(), ports.end(), listener.port) == ports.end()) {
+      moved +=
+          line_with_old_names("listener", url_with_host(listener, wildcard_for(listener.host)));
+      ports.push_back(listener.port);
+    }
+  }
+  return everywhere.empty() ? moved : everywhere;
 }
 
 // Returns the lines that a new pair, whose clients connect to `address`, needs and the first node's

@@ -19,6 +19,8 @@
 
 namespace tandemq {
 
+inline constexpr std::uint16_t kMqttPort = 1883;
+inline constexpr std::uint16_t kMqttTlsPort = 8883;
 inline constexpr std::uint16_t kPairPort = 7400;      // For `pair join`, then for replication.
 inline constexpr std::uint16_t kReplacePort = 7401;   // For `pair join` with a running pair.
 inline constexpr std::uint16_t kFollowerPort = 7402;  // follower.listen
