@@ -21,6 +21,7 @@ namespace {
 constexpr std::uint64_t kFullPercent = 85;
 constexpr Milliseconds kClocksApart = 1s;
 constexpr Milliseconds kClocksFarApart = 60s;
+constexpr Milliseconds kFollowerBehind = 60s;
 constexpr std::string_view kNoPrimaryPhase = "no primary";  // A value of replication.phase.
 
 bool broker_responds(const Facts& facts) {
@@ -349,6 +350,129 @@ void check_anonymous(const Facts& facts, Report& report) {
                   "in without a password: add ?proxy=127.0.0.1 to that listener and let the proxy "
                   "send the PROXY protocol, or set auth.anonymous = false",
                   facts.proxy, url));
+}
+
+void check_secret_file(const char* key, const std::string& path, const FileFacts& file,
+                       Report& report) {
+  if (path.empty()) return;
+  const std::string named = fmt::format("{} = {}", key, path);
+  if (!file.unreadable.empty())
+    return report.warning(fmt::format("{} cannot be read: {}{}", named, file.unreadable,
+                                      in_container() ? "" : "; run doctor as root"));
+  if (!file.exists)
+    return report.error(named +
+                        " does not exist: copy it from the other node, or make one for both with "
+                        "'openssl rand -hex 32'");
+  if (in_container())
+    return report.ok(named + " exists; who can read it outside the container is not checked");
+  if (file.readable_by_others)
+    return report.warning(named + " can be read by other users: run 'chmod 600' on it");
+  report.ok(named + " can be read only by its owner");
+}
+
+// Checks that memory.max_bytes is within the memory that the process can get.
+void check_resources(const Facts& facts, Report& report) {
+  if (!facts.config || facts.processors == 0 || facts.memory_available_bytes == 0) return;
+  const std::string resources =
+      fmt::format("tandemqd has {} and {} of memory", plural(facts.processors, "processor"),
+                  format_bytes(facts.memory_available_bytes));
+  const std::uint64_t wanted = facts.config->memory.max_bytes;
+  if (wanted <= facts.memory_available_bytes) return report.ok(resources);
+  report.warning(
+      fmt::format("{}, but memory.max_bytes is {}, so the kernel may kill the process before it "
+                  "slows clients down: set memory.max_bytes = 0",
+                  resources, format_bytes(wanted)));
+}
+
+// Checks that the secrets of the pair exist and, on a host, that other users cannot read them.
+void check_secrets(const Facts& facts, Report& report) {
+  if (!facts.config) return;
+  const ReplicationConfig& replication = facts.config->replication;
+  check_secret_file("replication.secret_file", replication.secret_file, facts.secret, report);
+  check_secret_file("replication.tls.key", replication.tls_key, facts.key, report);
+}
+
+// Checks that the broker can wake idle clients after a failover.
+void check_tickle_acks(const Facts& facts, Report& report) {
+  if (!has_peer(facts) || !facts.net_raw) return;
+  // Containers have no address in common unless a virtual IP moves between them.
+  if (in_container() && facts.config->failover.vip_address.empty()) return;
+  const FailoverConfig& failover = facts.config->failover;
+  if (has_floating_address(failover) || (failover.relay && failover.vip_address.empty()))
+    return report.ok(
+        "behind a load balancer or a floating address, an idle client notices a lost machine only "
+        "by its Keep Alive: keep that short");
+  if (*facts.net_raw) return report.ok("tandemqd has CAP_NET_RAW and can wake idle clients");
+  report.warning(
+      "tandemqd has no CAP_NET_RAW: after a failover idle clients reconnect at their next "
+      "keep-alive and not at once; " +
+      advice_for(Advice::grant_net_raw));
+}
+
+// Explains what a pair in Kubernetes depends on, and checks the clients' Keep Alive.
+void check_kubernetes(const Facts& facts, Report& report) {
+  if (platform() != Platform::kubernetes || !has_peer(facts)) return;
+  report.ok(
+      "a failover needs the API server, so it must survive the loss of either node; k3s with a "
+      "single server on one of them does not. doctor cannot check this");
+  if (!facts.long_keep_alives) return;
+  const auto limit_s = kLongKeepAlive.count();
+  if (*facts.long_keep_alives == 0)
+    return report.ok(fmt::format("every connected client has a Keep Alive of 1 to {} s", limit_s));
+  report.warning(
+      fmt::format("{} a Keep Alive of 0 or above {} s, such as '{}'. Behind a Service an idle "
+                  "client notices a lost node only by its Keep Alive: set it to 10 s in the "
+                  "clients, or set limits.max_keepalive_s for MQTT 5",
+                  plural(*facts.long_keep_alives, "connected client") +
+                      (*facts.long_keep_alives == 1 ? " has" : " have"),
+                  limit_s, facts.long_keep_alive_client));
+}
+
+// Checks a node that is a follower.
+void check_followed(const Facts& facts, Report& report) {
+  if (!facts.other_primary.empty())
+    return report.error(
+        fmt::format("the node {} is also a primary, at the site that this node used to follow: "
+                    "stop one of the two sites, see docs/guides/failback.md",
+                    facts.other_primary));
+  if (facts.is_primary)
+    return report.ok("this node was promoted, and the site that it used to follow has no primary");
+  if (!facts.peer_connected)
+    return report.error(
+        fmt::format("this node is not following a primary: {}; if the other site is lost, "
+                    "'tandemqctl promote' makes this node the primary",
+                    facts.peer_problem));
+  if (!facts.in_sync)
+    return report.warning("this node has not caught up with the site that it follows");
+  report.ok("this node follows the other site, and could be promoted");
+}
+
+// Checks the followers at other sites, and this node if it is a follower.
+void check_followers(const Facts& facts, Report& report) {
+  if (!facts.config || !broker_responds(facts)) return;
+  if (!facts.config->follower.of.empty()) check_followed(facts, report);
+  if (facts.config->follower.listen.empty() || !facts.is_primary) return;
+  if (facts.followers.empty())
+    return report.warning(
+        fmt::format("no follower at another site has connected to follower.listen = {} since this "
+                    "node became the primary: is it running, and does the firewall let it through?",
+                    facts.config->follower.listen));
+  for (const Facts::Follower& one : facts.followers) {
+    const std::string lacks =
+        fmt::format("it lacks {} records, {} s", one.lag_records, one.lag_time / 1s);
+    if (one.is_primary) {
+      report.error(
+          fmt::format("the follower {} was promoted and is also a primary: stop one of the two "
+                      "sites, see docs/guides/failback.md",
+                      one.node));
+    } else if (!one.connected) {
+      report.warning(fmt::format("the follower {} is away: {}", one.node, lacks));
+    } else if (one.lag_time >= kFollowerBehind) {
+      report.warning(fmt::format("the follower {} is behind: {}", one.node, lacks));
+    } else {
+      report.ok(fmt::format("the follower {} is connected: {}", one.node, lacks));
+    }
+  }
 }
 
 struct Check {

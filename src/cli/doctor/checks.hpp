@@ -52,15 +52,5 @@ void check_vip(const Facts& facts, Report& report);
 // Checks that keepalived runs and that its configuration follows the broker's role. Adds the
 // results to `report`; adds none without vip.role_file.
 void check_keepalived(const Facts& facts, Report& report);
-// Checks that memory.max_bytes is within the memory that the process can get.
-void check_resources(const Facts& facts, Report& report);
-// Checks that the secrets of the pair exist and, on a host, that other users cannot read them.
-void check_secrets(const Facts& facts, Report& report);
-// Checks that the broker can wake idle clients after a failover.
-void check_tickle_acks(const Facts& facts, Report& report);
-// Explains what a pair in Kubernetes depends on, and checks the clients' Keep Alive.
-void check_kubernetes(const Facts& facts, Report& report);
-// Checks the followers at other sites, and this node if it is a follower.
-void check_followers(const Facts& facts, Report& report);
 
 }  // namespace tandemq::doctor
