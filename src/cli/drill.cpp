@@ -222,8 +222,7 @@ Result<std::vector<DrillTarget>> drill_targets(const Config& config, const std::
   if (!named.empty()) return named_targets(named);
   const std::string missing = "--probe=HOST:PORT names the address that clients use.";
   if (config.listeners.empty()) return failure("No listener is known here: " + missing);
-  const auto listener = std::ranges::max_element(
-      config.listeners, [](const auto& one, const auto& other) { return rank(one) < rank(other); });
+  const auto listener = std::ranges::max_element(config.listeners, {}, rank);
   if (is_closed_here(*listener)) return failure("No listener can be tried from here: " + missing);
   if (listener->port == 0) return failure("The listener has no fixed port: " + missing);
   const bool plain = listener->scheme == kPlain;

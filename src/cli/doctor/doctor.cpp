@@ -65,27 +65,18 @@ doctor::FileFacts inspect_directory_of(const std::string& path) {
   return inspect_file(path.empty() ? path : fs::path(path).parent_path().string());
 }
 
-// Resolves a host name. Returns an empty list on failure.
-std::vector<std::string> addresses_of(const std::string& host) {
-  std::vector<std::string> all;
-  for (const IpAddress& address : resolve_host(host)) all.push_back(format_ip_address(address));
-  return all;
-}
-
 // Returns whether replication.peer is this node's own replication address.
 bool is_self(const ReplicationConfig& config) {
   const auto peer = parse_host_port(config.peer);
   const auto listen = parse_host_port(config.listen);
   const auto here = network_addresses();
   if (!peer || !listen || !here || peer->port != listen->port) return false;
-  const std::vector<std::string> ours = addresses_of(listen->host);
-  const bool everywhere = std::any_of(ours.begin(), ours.end(), [](const std::string& one) {
-    return same_address(one, "0.0.0.0") || same_address(one, "::");
-  });
-  for (const std::string& address : addresses_of(peer->host)) {
-    const auto is_it = [&](const auto& one) { return same_address(one, address); };
-    if (std::any_of(ours.begin(), ours.end(), is_it)) return true;
-    if (everywhere && is_among(*here, address)) return true;
+  const std::vector<IpAddress> ours = resolve_host(listen->host);
+  const bool everywhere =
+      std::ranges::any_of(ours, [](const IpAddress& one) { return one == one.masked(0); });
+  for (const IpAddress& address : resolve_host(peer->host)) {
+    if (std::ranges::find(ours, address) != ours.end()) return true;
+    if (everywhere && is_among(*here, format_ip_address(address))) return true;
   }
   return false;
 }

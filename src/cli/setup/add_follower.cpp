@@ -79,100 +79,25 @@ std::string shown_address(const Config& config) {
   return config.node_id;
 }
 
-class AddFollower {
- public:
-  AddFollower(const AdminClient& client, Config config)
-      : client_(client), config_(std::move(config)) {}
-
-  int run();
-
- private:
-  Result<std::string> add(PairWire& wire, const JoiningMachine& follower,
-                          const MachineFacts& first);
-  Result<void> send_files(PairWire& wire, const JoiningMachine& follower, const MachineFacts& first,
-                          const std::vector<std::string>& followed);
-  Result<void> await_sync(PairWire& wire, const std::string& node, FollowerWait& wait);
-
-  const AdminClient& client_;
-  const Config config_;
-  std::string other_node_;
-};
-
-int AddFollower::run() {
-  if (config_.replication.peer.empty())
-    return print_error(
-        "This machine is not a node of a pair: 'tandemqctl pair create' makes "
-        "one.");
-  if (!config_.replication.tls_cert.empty())
-    return print_error(
-        "The pair has certificates of its own (replication.tls.*), and this command "
-        "cannot make one for the follower. 'A follower at another site' in "
-        "docs/guides/follower.md says how to set it up by hand.");
-  const auto status = client_.ask("status");
-  if (!status) return print_error(status.error());
-  const Json peer = part_of(*status, "peer");
-  other_node_ = text_of(peer, "node");
-  if (text_of(*status, "role") != "primary")
-    return print_error(other_node_ + " is the primary: run this command there.");
-  if (!peer.value("in_sync", false))
-    return print_error("The nodes of the pair are not in sync: try again when they are.");
-  if (const auto fit = follower_settings("", {}, config_); !fit) return print_error(fit.error());
-
-  MachineFacts first;
-  const auto check = [&](const JoiningMachine& follower) {
-    first = collect_machine_facts(client_, config_.node_id, {});
-    return follower_blockers(first, other_node_, follower.facts, follower.discard);
-  };
-  return invite(
-      {shown_address(config_), config_.follower.listen.empty() ? kFollowerPort : kNextFollowerPort,
-       check,
-       [&](PairWire& wire, const JoiningMachine& follower) { return add(wire, follower, first); }});
-}
-
-Result<std::string> AddFollower::add(PairWire& wire, const JoiningMachine& follower,
-                                     const MachineFacts& first) {
+Result<void> offer_to_follower(PairWire& wire, const JoiningMachine& follower,
+                               const MachineFacts& first, const std::vector<std::string>& followed,
+                               const Config& config) {
   const std::string& node = follower.facts.node;
-  const auto listen_at = parse_host_port(config_.follower.listen);
-  const std::vector<std::string> followed = followed_addresses(
-      follower.host, listen_at ? listen_at->port : kFollowerPort, first, config_);
-  FollowerWait wait(node, client_.ask("status").value_or(Json::object()));
-  FollowerPort port(client_);
-  Result<void> done;
-  if (!listen_at) done = port.open(format_ip_address(follower.link.ours.address.unmapped()));
-  if (done) done = send_files(wire, follower, first, followed);
-  if (done) done = await_sync(wire, node, wait);
-  const std::string text = fmt::format(
-      "{} follows the pair and has all its data. If this site is lost, run 'tandemqctl promote' on "
-      "{}.",
-      node, node);
-  if (done) done = wire.finish(text);
-  if (!done) {
-    // Tell the other machine before the changes here are undone.
-    static_cast<void>(wire.send({{"failed", done.error().text}}));
-    return tl::unexpected(done.error());
-  }
-  port.keep();
-  return text;
-}
-
-Result<void> AddFollower::send_files(PairWire& wire, const JoiningMachine& follower,
-                                     const MachineFacts& first,
-                                     const std::vector<std::string>& followed) {
-  const std::string& node = follower.facts.node;
-  auto files = follower_files(config_, {first.node, node});
+  auto files = follower_files(config, {first.node, node});
   if (!files) return tl::unexpected(files.error());
-  auto settings = follower_settings(node, followed, config_);
+  auto settings = follower_settings(node, followed, config);
   if (!settings) return tl::unexpected(settings.error());
   return send_offer(wire, node, make_offer(*settings, *files));
 }
 
 // Waits until the follower is in sync. Copying all data may take hours.
-Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node, FollowerWait& wait) {
+Result<void> await_follower(const AdminClient& client, PairWire& wire, const std::string& node,
+                            FollowerWait& wait) {
   const Clock::time_point began = Clock::now();
   Clock::time_point sent_at = Clock::now();
   bool is_first = true;
   while (!is_interrupted()) {
-    const auto status = client_.ask("status");
+    const auto status = client.ask("status");
     if (auto good = wire.check_waiting(); !good) return good;
     const auto elapsed = std::chrono::duration_cast<Milliseconds>(Clock::now() - began);
     const auto in_sync = wait.poll(status.value_or(Json::object()), elapsed);
@@ -190,11 +115,68 @@ Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node, Fo
   return failure("Interrupted.");
 }
 
+Result<std::string> install_follower(const AdminClient& client, const Config& config,
+                                     PairWire& wire, const JoiningMachine& follower,
+                                     const MachineFacts& first) {
+  const std::string& node = follower.facts.node;
+  const auto listen_at = parse_host_port(config.follower.listen);
+  const std::vector<std::string> followed =
+      followed_addresses(follower.host, listen_at ? listen_at->port : kFollowerPort, first, config);
+  FollowerWait wait(node, client.ask("status").value_or(Json::object()));
+  FollowerPort port(client);
+  Result<void> done;
+  if (!listen_at) done = port.open(format_ip_address(follower.link.ours.address.unmapped()));
+  if (done) done = offer_to_follower(wire, follower, first, followed, config);
+  if (done) done = await_follower(client, wire, node, wait);
+  const std::string text = fmt::format(
+      "{} follows the pair and has all its data. If this site is lost, run 'tandemqctl promote' on "
+      "{}.",
+      node, node);
+  if (done) done = wire.finish(text);
+  if (!done) {
+    // Tell the other machine before the changes here are undone.
+    static_cast<void>(wire.send({{"failed", done.error().text}}));
+    return tl::unexpected(done.error());
+  }
+  port.keep();
+  return text;
+}
+
 }  // namespace
 
 int run_add_follower(const AdminClient& client, const Request&) {
-  auto config = valid_config(read_settings(kConfigFile));
-  return config ? AddFollower(client, std::move(*config)).run() : print_error(config.error());
+  const auto read = valid_config(read_settings(kConfigFile));
+  if (!read) return print_error(read.error());
+  const Config& config = *read;
+  if (config.replication.peer.empty())
+    return print_error(
+        "This machine is not a node of a pair: 'tandemqctl pair create' makes "
+        "one.");
+  if (!config.replication.tls_cert.empty())
+    return print_error(
+        "The pair has certificates of its own (replication.tls.*), and this command "
+        "cannot make one for the follower. 'A follower at another site' in "
+        "docs/guides/follower.md says how to set it up by hand.");
+  const auto status = client.ask("status");
+  if (!status) return print_error(status.error());
+  const Json peer = part_of(*status, "peer");
+  const std::string other_node = text_of(peer, "node");
+  if (text_of(*status, "role") != "primary")
+    return print_error(other_node + " is the primary: run this command there.");
+  if (!peer.value("in_sync", false))
+    return print_error("The nodes of the pair are not in sync: try again when they are.");
+  if (const auto fit = follower_settings("", {}, config); !fit) return print_error(fit.error());
+
+  MachineFacts first;
+  const auto check = [&](const JoiningMachine& follower) {
+    first = collect_machine_facts(client, config.node_id, {});
+    return follower_blockers(first, other_node, follower.facts, follower.discard);
+  };
+  return invite({shown_address(config),
+                 config.follower.listen.empty() ? kFollowerPort : kNextFollowerPort, check,
+                 [&](PairWire& wire, const JoiningMachine& follower) {
+                   return install_follower(client, config, wire, follower, first);
+                 }});
 }
 
 }  // namespace tandemq

@@ -1,5 +1,7 @@
 #include "cli/setup/pair_code.hpp"
 
+#include "base/text.hpp"
+
 namespace tandemq {
 namespace {
 
@@ -7,7 +9,6 @@ constexpr std::string_view kLetters = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 constexpr std::size_t kGroupSize = 5;
 
 char normalize_letter(char typed) {
-  if (typed >= 'a' && typed <= 'z') typed = static_cast<char>(typed - 'a' + 'A');
   if (typed == 'O') return '0';
   return typed == 'I' || typed == 'L' ? '1' : typed;
 }
@@ -26,7 +27,7 @@ std::string make_pair_code(const std::array<std::uint8_t, kPairCodeSize>& random
 Result<std::string> parse_pair_code(std::string_view typed) {
   std::array<std::uint8_t, kPairCodeSize> numbers{};
   std::size_t size = 0;
-  for (const char one : typed) {
+  for (const char one : to_upper(typed)) {
     if (one == '-' || one == ' ') continue;
     const std::size_t number = kLetters.find(normalize_letter(one));
     if (number == std::string_view::npos || size == numbers.size()) {

@@ -137,8 +137,6 @@ class PairCreator {
   [[nodiscard]] std::vector<std::string> blockers_of(const MachineFacts& first) const;
   [[nodiscard]] Result<WitnessEntry> ask_witness() const;
   Result<void> check_record(const std::string& first, const std::string& second);
-  Result<std::string> pair_up(PairWire& wire, const MachineFacts& first,
-                              const JoiningMachine& second);
   Result<std::string> form(PairWire& wire, PairNode& node, const MachineFacts& first,
                            const JoiningMachine& joining);
 
@@ -165,7 +163,11 @@ int PairCreator::run() {
     return blockers;
   };
   const auto add = [&](PairWire& wire, const JoiningMachine& second) {
-    return pair_up(wire, first, second);
+    PairNode node(client_);
+    auto formed = form(wire, node, first, second);
+    // Tell the other machine before the changes here are undone, which takes seconds.
+    if (!formed) static_cast<void>(wire.send({{"failed", formed.error().text}}));
+    return formed;
   };
   Invitation invitation{inviting_address(route_, first, config_),
                         replaces_ ? kReplacePort : kPairPort, check, add};
@@ -217,15 +219,6 @@ Result<void> PairCreator::check_record(const std::string& first, const std::stri
   if ((record.primary == first || record.primary == second) && record.term.counter <= term)
     return {};
   return failure("{}.", failover::kForeignRecord);
-}
-
-Result<std::string> PairCreator::pair_up(PairWire& wire, const MachineFacts& first,
-                                         const JoiningMachine& second) {
-  PairNode node(client_);
-  auto formed = form(wire, node, first, second);
-  // Tell the other machine before the changes here are undone, which takes seconds.
-  if (!formed) static_cast<void>(wire.send({{"failed", formed.error().text}}));
-  return formed;
 }
 
 // Sets up both nodes. The second goes first, so that a failure there does not affect this node's

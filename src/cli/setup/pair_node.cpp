@@ -34,10 +34,8 @@ constexpr std::array kData = {"store",           "timeline", "node.state", "conf
 constexpr const char* kDataAside = "/before-pair/";
 
 // Returns whether the nodes are in sync and, if this node is the primary, it has the virtual IP.
-// Only a pair with keepalived reports whether the address is assigned.
 bool is_ready(const Json& status) {
-  const bool has_address = part_of(status, "vip").value("assigned", true);
-  return meets(status, {"", true}) && (has_address || text_of(status, "role") != "primary");
+  return meets(status, {text_of(status, "role") == "primary" ? "serving" : "", true});
 }
 
 }  // namespace

@@ -464,9 +464,7 @@ Result<PairPlan> plan_without_keepalived(const std::string& vip, const MachineFa
 std::vector<std::string> followed_addresses(const std::string& host, std::uint16_t port,
                                             const MachineFacts& first, const Config& config) {
   std::vector<std::string> all = {format_host_port(host, port)};
-  const bool is_virtual = std::ranges::any_of(
-      vip_addresses(config.failover.vip_address),
-      [&](const std::string& one) { return same_address(without_prefix(one), host); });
+  const bool is_virtual = lists_vip(config.failover.vip_address, host);
   const bool is_own = is_among(first.addresses, host);
   const auto other = parse_host_port(config.replication.peer);
   if (is_own && !is_virtual && other) all.push_back(format_host_port(other->host, port));

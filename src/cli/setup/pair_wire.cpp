@@ -114,10 +114,7 @@ void evict_handshake(std::vector<JoinHandshake>& handshakes) {
   const auto rank = [&](const JoinHandshake& one) {
     return std::pair(SSL_session_reused(one.tls.get()) == 0, counts[one.address]);
   };
-  handshakes.erase(std::ranges::max_element(
-      handshakes, [&](const JoinHandshake& one, const JoinHandshake& other) {
-        return rank(one) < rank(other);
-      }));
+  handshakes.erase(std::ranges::max_element(handshakes, {}, rank));
 }
 
 void accept_handshake(const Descriptor& listener, const TlsSettings& context,

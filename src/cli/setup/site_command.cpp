@@ -10,6 +10,7 @@
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/remote_probes.hpp"
 #include "cli/setup/site_plan.hpp"
+#include "cli/wanted_state.hpp"
 #include "config/settings_file.hpp"
 #include "config/text_files.hpp"
 #include "os/path_owner.hpp"
@@ -166,9 +167,7 @@ Result<void> return_to_pair(const AdminClient& client, SiteStep step) {
 Result<void> await_serving(const AdminClient& client, const Config& config) {
   const auto serves = [&] {
     const Json status = client.ask("status").value_or(Json::object());
-    const bool has_address =
-        !uses_keepalived(config) || part_of(status, "vip").value("assigned", true);
-    return text_of(status, "role") == "primary" && has_address;
+    return meets(status, {uses_keepalived(config) ? "serving" : "primary", false});
   };
   if (poll_until(kSiteRoleTimeout, serves)) return {};
   return failure(
