@@ -4,8 +4,6 @@
 #include "base/text.hpp"
 #include "config/options/options.hpp"
 
-#include <algorithm>
-
 namespace tandemq {
 namespace {
 

@@ -15,7 +15,6 @@
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/remote_probes.hpp"
 #include "config/text_files.hpp"
-#include "config/vip_addresses.hpp"
 #include "config/witness_address.hpp"
 #include "failover/witness/link_witness.hpp"
 #include "os/entropy.hpp"
