@@ -24,9 +24,6 @@ namespace {
 constexpr std::size_t kNameMax = 64;
 // An MQTT string has at most 65,535 bytes, even a filter with "$bridge/NAME/there/" before it.
 constexpr std::size_t kLineBytesMax = 60'000;
-// The keys whose value extends to the end of the line, even after a '#'.
-constexpr std::string_view kFreeTextKeys[] = {
-    "address", "topic", "client_id", "user", "password", "password_file", "tls.key", "state_topic"};
 
 template <class Number>
 Result<void> set_number(Number& number, std::string_view value, Number min, Number max) {
@@ -372,8 +369,7 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
       return failure("{}{}: expected [NAME], then lines with KEY = VALUE", place,
                      quote(without_arguments(line)));
     const std::string_view key = parts.key;
-    const std::string_view value =
-        std::ranges::count(kFreeTextKeys, key) > 0 ? parts.free_text : parts.value();
+    const std::string_view value = bridge_value(parts);
     if (auto applied = set_key(bridges.back(), key, value); !applied)
       return failure("{}{}: {}", place, without_arguments(key),
                      without_login(applied.error().text));

@@ -3,7 +3,6 @@
 #include "base/checksum.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
-#include "config/key_value.hpp"
 
 #include <algorithm>
 #include <map>
@@ -12,6 +11,10 @@
 
 namespace tandemq {
 namespace {
+
+// The keys whose value extends to the end of the line, even after a '#'.
+constexpr std::string_view kFreeTextKeys[] = {
+    "address", "topic", "client_id", "user", "password", "password_file", "tls.key", "state_topic"};
 
 struct BridgeLine : KeyValueLine {
   using KeyValueLine::KeyValueLine;
@@ -33,8 +36,8 @@ BridgeSections sections_of(std::string_view file) {
     const BridgeLine line(each);
     if (line.is_heading()) {
       current = &sections[line.name()];
-    } else if (current != nullptr && !line.is_comment() && !line.free_text.empty()) {
-      current->push_back(fmt::format("{} = {}", line.key, line.free_text));
+    } else if (current != nullptr && line.is_pair() && !line.free_text.empty()) {
+      current->push_back(fmt::format("{} = {}", line.key, bridge_value(line)));
     }
   }
   return sections;
@@ -118,6 +121,10 @@ std::string_view repeated_parameter(std::string_view url) {
 }
 
 }  // namespace
+
+std::string_view bridge_value(const KeyValueLine& line) {
+  return std::ranges::count(kFreeTextKeys, line.key) > 0 ? line.free_text : line.value();
+}
 
 bool has_bridge_secret(std::string_view text) {
   return std::ranges::any_of(split_lines(text),

@@ -4,6 +4,7 @@
 
 #include "base/result.hpp"
 #include "bridge/bridge_settings.hpp"
+#include "config/key_value.hpp"
 
 #include <string>
 #include <string_view>
@@ -14,6 +15,8 @@ namespace tandemq {
 // Replaces a secret in all output. In the input of a command, it keeps the stored value.
 inline constexpr std::string_view kStoredSecret = "(stored)";
 
+// Returns the value of a line, without its comment if the key allows one.
+std::string_view bridge_value(const KeyValueLine& line);
 // Returns whether a line has a secret, even a line that is commented out.
 bool has_bridge_secret(std::string_view text);
 // Returns the line, with kStoredSecret in place of its value if that is a secret.
@@ -32,7 +35,7 @@ struct BridgesDiff {
 BridgesDiff diff_bridges(std::string_view before, std::string_view after);
 
 // Returns the file with `section` in place of the settings of bridge `name`, or at its end if there
-// is no such bridge. An empty section removes the bridge. All comments stay.
+// is no such bridge. An empty section removes the bridge. All comment lines stay.
 std::string with_bridge(std::string_view file, std::string_view name, std::string_view section);
 
 // Returns `text` with the secrets of `stored` in place of each kStoredSecret. Fails if the text is

@@ -103,3 +103,9 @@ TEST_CASE("a repeated key or a password without a user is refused, unless it is 
 }
 
 }  // namespace tandemq
+
+TEST_CASE("a comment after a value is not part of the difference between bridge files") {
+  using tandemq::diff_bridges;
+  CHECK(diff_bridges("[w]\nmax_qos = 1\n", "[w] # x\nmax_qos = 1 # y\nz # a = b\n").lines.empty());
+  CHECK(diff_bridges("[w]\nuser = a\n", "[w]\nuser = a # b\n").summary == "changed w");
+}
