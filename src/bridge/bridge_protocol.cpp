@@ -22,6 +22,19 @@ using mqtt::ReasonCode;
 
 constexpr std::size_t kQuotedMax = 203;  // Bytes of external text in a log, with "...".
 
+constexpr std::size_t kProbeTopicsMax = 4;
+constexpr std::size_t kProbeTopicBytesMax = 256;  // The limit of AWS IoT.
+
+constexpr Milliseconds kConnectSilenceMax = 10s;  // The longest silence while connecting.
+constexpr Milliseconds kComparingMax = 15min;     // Retained messages may never stop coming.
+constexpr Milliseconds kResponseTimeout = 60s;
+constexpr Milliseconds kPongOverdue = 5s;
+constexpr Milliseconds kNoRoomTimeout = 60s;  // Applies while messages are still going out.
+constexpr Milliseconds kBacklogQuietTime = 1s;
+constexpr Milliseconds kFetchDelayMax = 45s;
+constexpr Milliseconds kEchoQuietTime = 10s;
+constexpr std::size_t kPingsTrackedMax = 1'000;
+
 // Returns whether the same message may be accepted later.
 bool is_temporary(ReasonCode reason) {
   return reason == ReasonCode::unspecified_error ||
@@ -51,6 +64,27 @@ std::size_t size_on_wire(const mqtt::Publish& packet, mqtt::Version version) {
   if (packet.qos != QoS::at_most_once) body += 2;
   if (version == mqtt::Version::v5) body += with_length(properties_size(packet.properties));
   return 1 + with_length(body);
+}
+
+bool is_overload(ReasonCode reason) {
+  return reason == ReasonCode::quota_exceeded || reason == ReasonCode::message_rate_too_high ||
+         reason == ReasonCode::server_busy;
+}
+
+// Returns the topics for a probe message, the least intrusive first. A broker that closes the
+// connection at any topic outside its access rules needs one within an outgoing line.
+std::vector<std::string> probe_topics_of(const BridgeSettings& settings) {
+  std::vector<std::string> topics = {"$tandemq/probe"};
+  if (settings.has_remote_state()) topics = {settings.state_topic};
+  for (const BridgeTopic& row : settings.topics) {
+    if (!goes_out(row) || !has_wildcard(row.filter)) continue;
+    std::string& topic = topics.emplace_back(row.remote_prefix);
+    for (const char character : row.filter)
+      topic += character == '+' || character == '#' ? "tandemq-probe" : std::string(1, character);
+    if (topic.size() > kProbeTopicBytesMax) topics.pop_back();
+    if (topics.size() == kProbeTopicsMax) break;
+  }
+  return topics;
 }
 
 }  // namespace
@@ -435,6 +469,205 @@ void BridgeProtocol::on_local_ack(Ack&& packet) {
     acks_.at = now_;  // Earlier PINGREQs are answered ahead of the PUBCOMP.
   }
   packets_.remote.emplace_back(Ack{packet.type, packet.packet_id, {}, {}});
+}
+
+// ---------------------------------------------------------------- refusals and probe messages
+
+void BridgeProtocol::on_remote_disconnect(const mqtt::Disconnect& packet) {
+  const bool taken_over = packet.reason == ReasonCode::session_taken_over;
+  finish(
+      End::Kind::lost,
+      fmt::format(
+          "it ends the connection: {}{}", name(packet.reason),
+          taken_over ? fmt::format("; another client has the client id '{}': does the other node "
+                                   "of the pair act as primary, too? If not, set another client_id",
+                                   settings_.client_id)
+                     : ""));
+  end_->taken_over = taken_over;
+  end_->closed_by_remote = true;
+  end_->reason_code = packet.reason;
+  end_->over_quota = is_overload(packet.reason);
+  end_->denied = last_denied_;
+  record_server_reference(packet.properties);
+}
+
+// A Mosquitto that was killed restores old QoS 2 messages from disk, which wait for a PUBREL that
+// it has already received. They use up its quota until it accepts no message at all, so send those
+// PUBRELs again. The connection ends after the PINGRESP, because the refused message may be resent
+// only on a new connection.
+void BridgeProtocol::on_remote_full(ReasonCode reason) {
+  if (!acks_.remote_full_error.empty()) return;
+  const std::string error = "it cannot take messages now: " + std::string(name(reason));
+  const bool may_be_old = joined_ && reason == ReasonCode::quota_exceeded && limits_.qos_max == 2 &&
+                          acks_.count < limits_.window;
+  if (!may_be_old) {
+    finish(End::Kind::lost, error);
+    end_->over_quota = is_overload(reason);
+    return;
+  }
+  acks_.remote_full_error = error;
+  for (std::size_t id = 1; id < acks_.ids.size(); ++id)
+    if (!acks_.ids[id])
+      packets_.remote.emplace_back(Ack{PacketType::pubrel, static_cast<std::uint16_t>(id), {}, {}});
+  packets_.remote.emplace_back(mqtt::Ping{PacketType::pingreq});
+}
+
+bool BridgeProtocol::awaits_probes(const mqtt::Publish& packet) {
+  if (packet.qos == mqtt::QoS::at_most_once) return false;
+  if (!probing_.topics.empty()) return probing_.left > 0;
+  if (options_.suspects == nullptr || limits_.qos_max == 0) return false;
+  probing_.left = options_.suspects->probes_before(packet, !is_v5() && limits_.qos_max == 2);
+  if (probing_.left == 0) return false;
+  probing_.topics = probe_topics_of(settings_);
+  send_probe();
+  return true;
+}
+
+void BridgeProtocol::send_probe() {
+  mqtt::Publish& probe = acks_.waiting.emplace_back();
+  probe.qos = mqtt::QoS::at_least_once;
+  probe.packet_id = probing_.packet_id = free_packet_id();
+  probe.topic = probing_.topics[options_.suspects->probe_topic()];
+  probe.payload = "1";  // The state topic has this value already.
+  send_waiting();
+}
+
+// A denial counts as a pass, because the remote broker has kept the connection.
+void BridgeProtocol::on_probe_ack() {
+  acks_.open.reset(std::exchange(probing_.packet_id, 0));
+  --acks_.missing;
+  if (--probing_.left > 0) return send_probe();
+  for (mqtt::Publish& packet : std::exchange(probing_.held, {}))
+    on_local_publish(std::move(packet));
+}
+
+void BridgeProtocol::record_failed_probe() {
+  end_->probe_failed = true;
+  end_->probe_topics = probing_.topics.size();
+  end_->error +=
+      "; it takes no probe message either, so all messages stay queued. Check its quota, or set "
+      "state_topic to a topic that the bridge may publish to";
+}
+
+// ---------------------------------------------------------------- timeouts, pings and retries
+
+void BridgeProtocol::tick(Instant now) {
+  if (end_) return;
+  now_ = now;
+  check_deadlines();
+  if (end_) return;
+  // SUBACK may be queued behind a backlog that takes longer than the connection lasts.
+  if (phase_ != Phase::serving && !early_.packets.empty()) {
+    connect_local();
+    forward_early();
+  }
+  if (was_accepted()) ping();
+  if (phase_ != Phase::serving) return;
+  retry_denied();
+  fetch_retained();
+  watch_echoes();
+}
+
+Milliseconds BridgeProtocol::keep_alive() const {
+  return Seconds(limits_.keep_alive_s > 0 ? limits_.keep_alive_s : settings_.keep_alive_s);
+}
+
+// Returns how long the data ahead of the next response may need to reach the remote broker. A proxy
+// that buffers takes the data at once, so TCP shows no progress while it is under way.
+Milliseconds BridgeProtocol::transit_time() const {
+  const std::size_t bytes =
+      acks_.pings.empty() ? acks_.longest_run : acks_.pings.front().longest_run;
+  return Seconds(static_cast<std::int64_t>(bytes / options_.line_rate));
+}
+
+// Any traffic on the connection resets the timeouts for silence.
+void BridgeProtocol::check_deadlines() {
+  const Milliseconds silence = now_ - received_at_;
+  if (phase_ != Phase::serving) {
+    // A site that responds to a later PINGREQ has left the SUBSCRIBE unanswered.
+    const bool is_ignored = phase_ == Phase::joining && acks_.last_answered_ping > begun_at_ &&
+                            now_ - std::max(begun_at_, message_at_) > kResponseTimeout;
+    const bool is_endless =
+        phase_ != Phase::joining &&
+        now_ - begun_at_ > (phase_ == Phase::connecting ? kResponseTimeout : kComparingMax);
+    if (silence > kConnectSilenceMax + transit_time() || is_ignored || is_endless)
+      finish(End::Kind::lost, "the other site does not respond to CONNECT and SUBSCRIBE in time");
+    return;
+  }
+  if (silence > keep_alive() * 3 / 2 + transit_time())
+    return finish(End::Kind::lost, fmt::format("it has sent nothing for {} s", silence / 1s));
+  // The acknowledgement may still be on its way, unless the response to a later PINGREQ has come.
+  if (!is_idle() && now_ - acks_.at > kResponseTimeout && acks_.last_answered_ping > acks_.at)
+    return finish(End::Kind::lost, "it does not acknowledge messages");
+  // Outgoing messages may free local space. The remote broker resends only on a new connection.
+  const bool goes_out = acks_.missing > 0 || now_ - acks_.at < kSilenceBeforePing;
+  if (!local_full_error_.empty() && (!goes_out || now_ - local_full_at_ > kNoRoomTimeout))
+    finish(End::Kind::lost, local_full_error_);
+}
+
+std::string_view BridgeProtocol::stall(Instant now) const {
+  const auto is_old = [now](Instant since) { return now - since >= kStallThreshold; };
+  const bool lacks_ack = !is_idle() && is_old(acks_.at);
+  const bool lacks_pong = !acks_.pings.empty() && now - acks_.pings.front().at >= kPongOverdue;
+  if (is_old(received_at_) && (phase_ != Phase::serving || lacks_ack || lacks_pong))
+    return "the other site has stopped responding";
+  // On a slow line the acknowledgement may be on its way, but not behind a later PINGRESP.
+  if (lacks_ack && acks_.last_answered_ping > acks_.at)
+    return "the other site responds to pings, but does not acknowledge messages";
+  return {};
+}
+
+void BridgeProtocol::retry_denied() {
+  if (denied_.empty() || now_ - denied_at_ < kDeniedRetryInterval) return;
+  denied_at_ = now_;
+  // One by one, because RabbitMQ denies the rest of a SUBSCRIBE together with its first denial.
+  for (mqtt::SubscribeEntry& one : remote_subscriptions())
+    if (denied_.contains(one.filter)) subscribe_remote({std::move(one)});
+  for (const std::string& filter : denied_) demand_.changed |= demand_.subscribed.erase(filter) > 0;
+  follow_demand();
+}
+
+// Retained QoS 1 messages join the remote queue. Fetch them only after a backlog has drained, so
+// that a link that keeps failing does not lengthen that queue each time.
+void BridgeProtocol::fetch_retained() {
+  const bool is_calm =
+      now_ - backlog_at_ >= kBacklogQuietTime || now_ - begun_at_ >= kFetchDelayMax;
+  std::vector<mqtt::SubscribeEntry> due;
+  for (mqtt::SubscribeEntry& one : std::exchange(stale_, {}))
+    if (remote_filters_.contains(one.filter))
+      (is_calm || one.qos == mqtt::QoS::at_most_once ? due : stale_).push_back(std::move(one));
+  subscribe_remote(std::move(due));
+}
+
+void BridgeProtocol::watch_echoes() {
+  if (is_v5() || options_.echoes == nullptr) return;
+  const Instant last = std::max(message_at_, acks_.at);
+  const bool is_quiet =
+      is_idle() && now_ - last >= kEchoQuietTime && acks_.last_answered_ping > last;
+  options_.echoes->tick(is_quiet);
+  if (is_quiet) compare_.repeats.clear();  // A full remote queue has dropped these copies.
+  limits_.lacks_bridge_flag = options_.echoes->is_active();
+}
+
+void BridgeProtocol::ping() {
+  // Ping early after a silence, because neither TCP nor QoS 0 detects a broker that hangs. If
+  // another remote node has taken over the address, the ping also ends the connection at once.
+  const bool is_silent =
+      (acks_.missing > 0 || checks_silence_) && now_ - received_at_ >= kSilenceBeforePing;
+  const Milliseconds usual = keep_alive() / 2;
+  if (now_ - pinged_at_ < (is_silent ? std::min(usual, kSilenceBeforePing) : usual)) return;
+  if (is_silent) checks_silence_ = false;
+  send_ping();
+}
+
+void BridgeProtocol::send_ping() {
+  pinged_at_ = now_;
+  acks_.run = 0;
+  if (acks_.pings.size() < kPingsTrackedMax)
+    acks_.pings.push_back({now_, std::exchange(acks_.longest_run, 0)});
+  if (options_.suspects != nullptr) options_.suspects->record_ping();
+  packets_.remote.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
+  if (early_.connected_locally) packets_.local.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
 }
 
 }  // namespace tandemq
