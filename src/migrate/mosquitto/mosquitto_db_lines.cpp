@@ -4,7 +4,6 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "migrate/line_fields.hpp"
-#include "migrate/mosquitto/mosquitto_db_chunks.hpp"
 #include "session/session.hpp"
 #include "topic/name.hpp"
 

@@ -7,7 +7,6 @@
 #include "base/time.hpp"
 #include "base/wire.hpp"
 #include "migrate/line.hpp"
-#include "migrate/mosquitto/mosquitto_db_chunks.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -19,6 +18,62 @@
 #include <vector>
 
 namespace tandemq {
+
+struct MosquittoMessage {
+  std::uint64_t id = 0;
+  std::int64_t expires_at_s = 0;  // The expiry time; 0: never.
+  std::uint8_t qos = 0;
+  bool retain = false;
+  ByteView publisher;
+  ByteView topic;
+  ByteView payload;
+  ByteView properties;
+};
+
+// Mosquitto's states of a delivery. A "to send" state is treated like the one that follows it.
+enum class MosquittoPhase : std::uint8_t {
+  to_send_qos0 = 1,
+  to_send_qos1 = 2,
+  wait_for_puback = 3,
+  to_send_qos2 = 4,
+  wait_for_pubrec = 5,
+  to_send_pubrel = 6,
+  wait_for_pubrel = 7,
+  to_send_pubcomp = 8,
+  wait_for_pubcomp = 9,
+  to_send_pubrec = 10,
+  queued = 11,
+};
+
+struct MosquittoDelivery {
+  std::uint64_t message = 0;
+  std::uint16_t packet_id = 0;
+  std::uint8_t qos = 0;
+  MosquittoPhase phase{};
+  bool retain = false;
+  bool incoming = false;  // Whether the message goes from the client to the broker.
+  ByteView client;
+  ByteView properties;
+};
+
+struct MosquittoRetained {
+  std::uint64_t message = 0;
+};
+
+struct MosquittoSubscription {
+  std::uint32_t identifier = 0;
+  std::uint8_t qos = 0;
+  std::uint8_t options = 0;
+  ByteView client;
+  ByteView filter;
+};
+
+struct MosquittoClient {
+  std::int64_t expires_at_s = 0;  // The expiry time; 0 if connected, or if it never expires.
+  std::uint32_t expiry_s = 0;
+  ByteView client;
+  ByteView user;
+};
 
 // Returns false for a client id that is not valid or is reserved here. Any client of a Mosquitto
 // can call itself "$bridge/NAME", and its session must not become the session of that bridge.
