@@ -155,12 +155,10 @@ std::uint64_t LineFields::number(std::string_view key, std::uint64_t min, std::u
                                  std::optional<std::uint64_t> fallback) {
   const Json* value = find(key);
   if (value == nullptr && fallback) return *fallback;
-  if (value == nullptr || !value->is_number_unsigned()) {
-    fail(key, between(min, max));
-    return 0;
+  if (value != nullptr && value->is_number_unsigned()) {
+    const auto number = value->get<std::uint64_t>();
+    if (number >= min && number <= max) return number;
   }
-  const auto number = value->get<std::uint64_t>();
-  if (number >= min && number <= max) return number;
   fail(key, between(min, max));
   return 0;
 }

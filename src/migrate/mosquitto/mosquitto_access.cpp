@@ -93,8 +93,7 @@ class AccessTranslator {
       const auto add_file = [&](const char* option, std::vector<const MosquittoValue*>& to) {
         const auto found = plugin->options.find(option);
         if (found == plugin->options.end()) return unknown_.push_back(plugin.get());
-        if (std::find(to.begin(), to.end(), &found->second) == to.end())
-          to.push_back(&found->second);
+        if (std::ranges::count(to, &found->second) == 0) to.push_back(&found->second);
       };
       if (plugin->file == kPasswordPlugin) {
         add_file("password_file", passwords_);
@@ -104,8 +103,7 @@ class AccessTranslator {
         add_file("config_file", dynamics_);
         plugin_decides_logins_ = passwords_.empty();
         plugin_decides_rights_ = rules_.empty();
-      } else if (std::find(kOtherPlugins.begin(), kOtherPlugins.end(), plugin->file) ==
-                 kOtherPlugins.end()) {
+      } else if (std::ranges::count(kOtherPlugins, plugin->file) == 0) {
         unknown_.push_back(plugin.get());
       }
     }
@@ -247,12 +245,9 @@ std::string MosquittoFiles::add(std::string text, std::string_view suffix, const
   if (!path.empty()) return path;
   const std::string stem =
       target_.files.empty() ? "/etc/tandemq/conf.d/60-mosquitto" : target_.files;
-  const auto is_used = [&](const std::string& name) {
-    return std::any_of(conf_.files.begin(), conf_.files.end(),
-                       [&](const MosquittoCopy& file) { return file.path == name; });
-  };
   path = stem + std::string(suffix);
-  for (int number = 2; is_used(path); ++number) path = fmt::format("{}-{}{}", stem, number, suffix);
+  for (int number = 2; std::ranges::count(conf_.files, path, &MosquittoCopy::path) > 0; ++number)
+    path = fmt::format("{}-{}{}", stem, number, suffix);
   conf_.files.push_back({path, std::move(text), from, is_secret});
   return path;
 }

@@ -125,6 +125,7 @@ MessageRef MosquittoLines::message_of(const MosquittoMessage& chunk) {
   const auto properties = properties_of(chunk.properties);
   if (!properties) notes_.skip("Properties of a message", "they are not valid", chunk.topic);
   auto message = std::make_shared<Message>();
+  message->id = new_id(chunk.id);
   message->qos = static_cast<mqtt::QoS>(chunk.qos);
   message->retain = chunk.retain;
   message->published_at = std::min(time_of(chunk.id), options_.written_at);
@@ -246,8 +247,7 @@ void MosquittoLines::route(const PendingPublish& pending) {
   for (auto& [name, client] : clients_) offer(client, message, name == pending.client, groups);
   if (!message.retain) return;
   if (message.payload.empty()) {
-    if (const auto old = retained_.find(message.topic); old != retained_.end())
-      retained_.erase(old);
+    retained_.erase(std::string(message.topic));
   } else {
     retained_.insert_or_assign(std::string(message.topic), pending.message);
   }
@@ -303,9 +303,7 @@ void MosquittoLines::write_message(const Sink& sink, std::uint64_t id, Written& 
   written.resize(referenced_.size());
   if (written[index_of(id)]) return;
   written[index_of(id)] = true;
-  auto message = std::make_shared<Message>(*message_of(messages_.at(id)));
-  message->id = new_id(id);
-  sink(MessageLine{std::move(message)});
+  sink(MessageLine{message_of(messages_.at(id))});
 }
 
 void MosquittoLines::write_client(const Sink& sink, Client& client, Written& written) {

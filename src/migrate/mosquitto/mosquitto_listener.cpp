@@ -27,11 +27,12 @@ class ListenerTranslator {
       : settings_(settings), listener_(listener), own_(listener.own), files_(files) {}
 
   Result<TranslatedListener> run() {
-    for (const auto step :
-         {&ListenerTranslator::check, &ListenerTranslator::add_tls, &ListenerTranslator::add_proxy,
-          &ListenerTranslator::add_limits, &ListenerTranslator::add_compatibility,
-          &ListenerTranslator::add_versions})
-      if (auto done = (this->*step)(); !done) return tl::unexpected(std::move(done.error()));
+    if (auto checked = check(); !checked) return tl::unexpected(checked.error());
+    if (auto added = add_tls(); !added) return tl::unexpected(added.error());
+    if (has_proxy()) add_proxy();
+    add_limits();
+    add_compatibility();
+    if (auto added = add_versions(); !added) return tl::unexpected(added.error());
     out_.access = translate_access(settings_, listener_, files_);
     if (!out_.access.error.empty()) return failure(out_.access.error);
     if (is_websocket() && own_.origins.empty()) allow_all_origins();
@@ -160,9 +161,9 @@ class ListenerTranslator {
            "docs/guides/certificate.md.";
   }
 
-  void note(Kind kind, const std::string& text) { files_.note(kind, place() + text); }
-  [[nodiscard]] std::string place() const {
-    return listener_.place.empty() ? "the default listener: " : listener_.place;
+  void note(Kind kind, const std::string& text) {
+    files_.note(kind,
+                (listener_.place.empty() ? "the default listener: " : listener_.place) + text);
   }
 
   // Adds a parameter that names a file.
@@ -248,16 +249,14 @@ class ListenerTranslator {
     return {};
   }
 
-  Result<void> add_proxy() {
-    if (!has_proxy()) return {};
+  void add_proxy() {
     add("proxy", "127.0.0.1");
     note(Kind::left_out,
          "only a proxy on this machine may connect (proxy=127.0.0.1). If the proxy runs elsewhere, "
          "write its address there.");
-    return {};
   }
 
-  Result<void> add_limits() {
+  void add_limits() {
     for (const std::string option : {"max_connections", "max_qos", "max_topic_alias"}) {
       const auto number = parse_number<std::uint64_t>(value(option));
       const bool is_default = option == "max_connections" && number == 0U;
@@ -270,10 +269,9 @@ class ListenerTranslator {
       add("client_id_prefix", prefix->value);
     if (own_.is_true("use_username_as_clientid")) add("client_id_from", "user");
     if (is_websocket() && !own_.origins.empty()) add_origins();
-    return {};
   }
 
-  Result<void> add_compatibility() {
+  void add_compatibility() {
     // TCP_NODELAY is always on here, but Mosquitto also writes each packet by itself.
     if (settings_.global.is_true("set_tcp_nodelay") && !is_unix() && !is_websocket()) {
       add("separate_packets", "true");
@@ -292,7 +290,6 @@ class ListenerTranslator {
     if (has("max_topic_alias_broker") && !sent)
       note(Kind::left_out, "max_topic_alias_broker is not a number up to 65535; it is left out.");
     if (sent > 0U) add("send_topic_aliases", std::to_string(*sent));
-    return {};
   }
 
   // Mosquitto accepts the pages of every site. Without `origin`, such pages need a password here.
