@@ -26,6 +26,7 @@ Instant wall_clock() {
 }  // namespace
 
 Result<std::shared_ptr<asio::ssl::context>> make_broker_tls(const SinkSettings& settings) {
+  if (!settings.broker_tls) return std::shared_ptr<asio::ssl::context>();
   return make_client_context(
       {"broker.", settings.ca, settings.cert, settings.key, kSinkServiceUser});
 }
@@ -74,7 +75,7 @@ void SinkLink::report_event(mqtt::SinkReport kind, const std::string& text, std:
 // Reads the files again if they were read a while ago, so that a new certificate needs no restart.
 Result<void> SinkLink::load_tls_files() {
   const auto now = std::chrono::steady_clock::now();
-  if (!settings_.broker_tls || (tls_ && now - tls_loaded_at_ < kTlsReloadInterval)) return {};
+  if (tls_ && now - tls_loaded_at_ < kTlsReloadInterval) return {};
   auto context = make_broker_tls(settings_);
   if (!context) return tl::unexpected(std::move(context.error()));
   tls_ = std::move(*context);

@@ -25,8 +25,8 @@
 
 namespace tandemq {
 
-// Reads broker.ca, broker.cert and broker.key, and returns the TLS context for the connection. The
-// error names the setting and its file.
+// Reads broker.ca, broker.cert and broker.key, and returns the TLS context for the connection, or
+// null without TLS. The error names the setting and its file.
 Result<std::shared_ptr<asio::ssl::context>> make_broker_tls(const SinkSettings& settings);
 
 class SinkLink {

@@ -116,9 +116,7 @@ bool become_service_user() {
 }
 
 Result<int> check_config(const Settings& settings) {
-  if (settings.session.broker_tls)
-    if (const auto tls = make_broker_tls(settings.session); !tls)
-      return tl::unexpected(tls.error());
+  if (const auto tls = make_broker_tls(settings.session); !tls) return tl::unexpected(tls.error());
   if (const auto valid = check_properties(settings); !valid) return tl::unexpected(valid.error());
   return sink_print("The configuration is valid.\n");
 }

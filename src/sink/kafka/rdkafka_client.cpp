@@ -1,5 +1,6 @@
 #include "sink/kafka/rdkafka_client.hpp"
 
+#include "base/c_ptr.hpp"
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
@@ -21,8 +22,6 @@ constexpr int kSetupTimeoutSince = 0x01090000;
 constexpr int kCorrectNonceSince = 0x02060100;
 // RD_KAFKA_RESP_ERR__INVALID_DIFFERENT_RECORD, which the headers of older versions lack.
 constexpr int kOtherRecordInvalid = -138;
-
-using ErrorBuffer = std::array<char, 512>;
 
 template <class Element>
 std::span<const Element> elements(const Element* first, int count) {
@@ -137,9 +136,8 @@ Result<std::unique_ptr<Client>> Client::create(const Settings& settings, Role ro
   if (rd_kafka_version() >= kSetupTimeoutSince)
     properties.emplace_back("socket.connection.setup.timeout.ms", timeout);
   properties.insert(properties.end(), own->begin(), own->end());
-  std::unique_ptr<rd_kafka_conf_t, decltype(&rd_kafka_conf_destroy)> conf(rd_kafka_conf_new(),
-                                                                          rd_kafka_conf_destroy);
-  ErrorBuffer error{};
+  CPtr<rd_kafka_conf_t, rd_kafka_conf_destroy> conf(rd_kafka_conf_new());
+  std::array<char, 512> error{};
   for (const auto& [name, value] : properties)
     if (rd_kafka_conf_set(conf.get(), name.c_str(), value.c_str(), error.data(), error.size()) !=
         RD_KAFKA_CONF_OK)

@@ -1,5 +1,6 @@
 #include "sink/kafka/rdkafka_consumer.hpp"
 
+#include "base/c_ptr.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 
@@ -100,8 +101,8 @@ void Consumer::stop(std::int32_t partition) {
 }
 
 std::optional<Consumer::Event> Consumer::next(std::int32_t partition, Milliseconds timeout) {
-  const std::unique_ptr<rd_kafka_message_t, decltype(&rd_kafka_message_destroy)> message(
-      rd_kafka_consume_queue(queues_.at(partition), to_timeout(timeout)), rd_kafka_message_destroy);
+  const CPtr<rd_kafka_message_t, rd_kafka_message_destroy> message(
+      rd_kafka_consume_queue(queues_.at(partition), to_timeout(timeout)));
   if (!message) return std::nullopt;
   switch (message->err) {
     case RD_KAFKA_RESP_ERR_NO_ERROR:

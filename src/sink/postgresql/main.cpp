@@ -56,9 +56,8 @@ Result<int> run(int argc, char** argv) {
   const auto settings = parse_postgresql_settings(*text, path);
   if (!settings) return tl::unexpected(settings.error());
   if (action == "--check-config") {
-    if (settings->session.broker_tls)
-      if (const auto tls = make_broker_tls(settings->session); !tls)
-        return tl::unexpected(tls.error());
+    if (const auto tls = make_broker_tls(settings->session); !tls)
+      return tl::unexpected(tls.error());
     return sink_print("The configuration is valid.\n");
   }
   if (action == "--print-schema")
