@@ -12,6 +12,7 @@ constexpr std::size_t kLineRateMin = 128;  // Bytes per second.
 BridgeAttempts::BridgeAttempts(const BridgeSettings& settings, bool always_probes)
     : always_probes_(always_probes) {
   using mqtt::Version;
+  learned_.session_flag = SessionFlag::unknown;
   for (const Version version : {Version::v5, Version::v311, Version::v31}) {
     if (settings.protocol ? version != *settings.protocol : version == Version::v31) continue;
     if (settings.try_private) dialects_.push_back({version, true});
@@ -20,15 +21,10 @@ BridgeAttempts::BridgeAttempts(const BridgeSettings& settings, bool always_probe
 }
 
 BridgeConnectOptions BridgeAttempts::next_options(Instant now) {
-  BridgeConnectOptions options{dialects_[tried_], {}};
+  BridgeConnectOptions options = learned_;
+  options.dialect = dialects_[tried_];
   options.only_probes = !site_is_up_ && (closed_before_connack_ || always_probes_);
   options.was_probed = site_is_up_;
-  options.after_loss = after_loss_;
-  options.loss_reported = loss_reported_;
-  options.line_rate = line_rate_;
-  options.missed_connack = missed_connack_;
-  options.retains_will = retains_will_;
-  options.session_flag = session_flag_;
   options.echoes = &echoes_;
   std::erase_if(fatal_filters_, [now](const auto& one) { return one.second <= now; });
   for (const auto& one : fatal_filters_) options.denied.insert(one.first);
@@ -38,19 +34,20 @@ BridgeConnectOptions BridgeAttempts::next_options(Instant now) {
 bool BridgeAttempts::record_end(const BridgeProtocol& protocol, Instant now) {
   using Kind = BridgeProtocol::End::Kind;
   const BridgeProtocol::End& end = *protocol.end();
-  if (protocol.has_subscribed()) missed_connack_ = false;
-  missed_connack_ |= !protocol.was_accepted() && end.reason_code == mqtt::ReasonCode::success;
+  if (protocol.has_subscribed()) learned_.missed_connack = false;
+  learned_.missed_connack |=
+      !protocol.was_accepted() && end.reason_code == mqtt::ReasonCode::success;
   if (end.kind == Kind::other_version && tried_ + 1 < dialects_.size()) {
     closed_before_connack_ |= end.closed_by_remote;
     ++tried_;
     return true;
   }
   if (protocol.was_accepted()) {
-    after_loss_ = end.found_no_session;
-    loss_reported_ = end.loss_reported;
-    retains_will_ = protocol.limits().retains;
-  } else if (end.reason_code == mqtt::ReasonCode::retain_not_supported && retains_will_) {
-    retains_will_ = false;
+    learned_.after_loss = end.found_no_session;
+    learned_.loss_reported = end.loss_reported;
+    learned_.retains_will = protocol.limits().retains;
+  } else if (end.reason_code == mqtt::ReasonCode::retain_not_supported && learned_.retains_will) {
+    learned_.retains_will = false;
     return true;
   }
   if (end.kind == Kind::probed) {
@@ -63,12 +60,12 @@ bool BridgeAttempts::record_end(const BridgeProtocol& protocol, Instant now) {
     std::rotate(dialects_.begin(), accepted, accepted + 1);
     // A check counts only if its subscriptions were made.
     if (protocol.session_flag() != SessionFlag::checking || end.kind == Kind::checked)
-      session_flag_ = protocol.session_flag();
+      learned_.session_flag = protocol.session_flag();
   }
   if (end.went_silent && end.unacknowledged > 0) {
-    line_rate_ = std::max(line_rate_ / 4, kLineRateMin);
+    learned_.line_rate = std::max(learned_.line_rate / 4, kLineRateMin);
   } else if (end.made_progress) {
-    line_rate_ = kAssumedLineRate;
+    learned_.line_rate = kAssumedLineRate;
   }
   tried_ = 0;
   closed_before_connack_ = site_is_up_ = false;

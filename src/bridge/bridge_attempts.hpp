@@ -37,12 +37,7 @@ class BridgeAttempts {
   bool always_probes_;
   bool closed_before_connack_ = false;  // Whether that has happened in this round.
   bool site_is_up_ = false;
-  std::size_t line_rate_ = kAssumedLineRate;  // Lowered by each timeout with messages in flight.
-  bool missed_connack_ = false;
-  bool retains_will_ = true;
-  bool after_loss_ = false;
-  bool loss_reported_ = false;
-  SessionFlag session_flag_ = SessionFlag::unknown;
+  BridgeConnectOptions learned_;  // The options that carry over to the next connection.
   BridgeEchoes echoes_;
   // The filters whose denial made the site disconnect, each with the time to retry it.
   std::map<std::string, Instant> fatal_filters_;

@@ -146,9 +146,9 @@ struct BridgeConnectOptions {
   bool loss_reported = false;  // Whether that connection has told the local broker.
   BridgeBounds bounds{};
   // The remaining members are set by BridgeAttempts.
-  std::size_t line_rate = kAssumedLineRate;
-  bool only_probes = false;  // Whether to disconnect right after CONNACK.
-  bool was_probed = false;   // Whether the previous connection was such a probe.
+  std::size_t line_rate = kAssumedLineRate;  // Lowered by each timeout with messages in flight.
+  bool only_probes = false;                  // Whether to disconnect right after CONNACK.
+  bool was_probed = false;                   // Whether the previous connection was such a probe.
   // Whether a CONNACK has gone missing, which alone would have shown that the session is new.
   bool missed_connack = false;
   bool retains_will = true;  // False once the remote broker has said that it retains nothing.
