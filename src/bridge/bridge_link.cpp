@@ -5,7 +5,6 @@
 #include "bridge/bridge_caveats.hpp"
 #include "bridge/bridge_files.hpp"
 #include "mqtt/frame.hpp"
-#include "topic/name.hpp"
 
 #include <algorithm>
 #include <array>

@@ -6,16 +6,13 @@
 #include "base/units.hpp"
 #include "base/utf8.hpp"
 #include "bridge/bridge_text.hpp"
-#include "config/host_port.hpp"
 #include "config/key_value.hpp"
 #include "config/listeners/listener_parameters.hpp"
-#include "config/options/options.hpp"
 #include "config/options/secret_values.hpp"
 #include "config/url.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace tandemq {

@@ -2,8 +2,6 @@
 
 #include "access/lines.hpp"
 
-#include <utility>
-
 namespace tandemq {
 
 Result<void> LineCheck::add(const Line& line) {

@@ -9,7 +9,6 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace tandemq {
 namespace {

@@ -8,7 +8,6 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>

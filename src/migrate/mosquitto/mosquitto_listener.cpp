@@ -6,7 +6,6 @@
 #include "config/listeners/listener_url.hpp"
 #include "config/tls/tls_chain.hpp"
 
-#include <algorithm>
 #include <array>
 
 namespace tandemq {

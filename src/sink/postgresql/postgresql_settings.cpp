@@ -3,8 +3,6 @@
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 
-#include <vector>
-
 namespace tandemq {
 namespace {
 
