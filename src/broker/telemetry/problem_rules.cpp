@@ -142,8 +142,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::not_bridged, "not_bridged", 1, 1min, 10min,
      "This bridge does not carry some messages, such as one to '{other}': {detail}.",
      "Check the access rules and the size limit of the other site, and 'tandemqctl bridge "
-     "settings'. If 'bridge show' counts kept messages, 'bridge retry' sends them again; 'drops' "
-     "lists the others."},
+     "show --settings'. If 'bridge show' counts kept messages, 'bridge retry' sends them again; "
+     "'drops' lists the others."},
     {Kind::sink_stalled, "sink_stalled", 1, 1min, 1min,
      "This sink cannot pass messages on: {detail}.",
      "Fix the cause; the sink then continues by itself. Meanwhile, messages are queued here: "
