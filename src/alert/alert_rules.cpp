@@ -2,50 +2,24 @@
 
 #include "base/fmt.hpp"
 #include "base/text.hpp"
-#include "broker/telemetry/problem_warnings.hpp"
 #include "failover/rules.hpp"
 
 #include <algorithm>
-#include <array>
 
 namespace tandemq {
 namespace {
 
 using Standing = AlertFacts::Standing;
 
-// The problems that stop the service or endanger the data.
-constexpr std::array kUrgentProblems = {
-    ProblemKind::disk_full,           ProblemKind::store_damaged,     ProblemKind::disk_stalled,
-    ProblemKind::certificate_expired, ProblemKind::two_primary_sites, ProblemKind::unreachable,
-    ProblemKind::possible_loss,       ProblemKind::unclean_start,     ProblemKind::port_blocked,
-    ProblemKind::vip_conflict,        ProblemKind::set_aside,         ProblemKind::deleted_user,
-    ProblemKind::tls_file_expired};
 constexpr std::size_t kClientsNamed = 5;
-
-bool is_urgent_problem(ProblemKind kind) {
-  return std::ranges::count(kUrgentProblems, kind) > 0;
-}
-
-// Returns whether the problem warns of a loss that may be only minutes away.
-bool is_loss_imminent(ProblemKind kind) {
-  return kind == ProblemKind::queue_near_limit || kind == ProblemKind::disk_filling;
-}
 
 // Returns how long a problem must last before it is an alert.
 Milliseconds alert_delay(ProblemKind kind, const AlertConfig& config) {
-  if (is_loss_imminent(kind) || kind == ProblemKind::queue_full) return 0ms;
+  if (has_trait(kind, kWarnsOfLoss) || kind == ProblemKind::queue_full) return 0ms;
   // With the default delay, a second run of the doctor confirms the warning first.
   if (kind == ProblemKind::doctor) return 3 * config.delay;
-  if (!is_urgent_problem(kind)) return config.delay;
+  if (!has_trait(kind, kUrgent)) return config.delay;
   return std::min<Milliseconds>(config.delay, AlertRules::kUrgentDelay);
-}
-
-// Returns whether a single device, or a stranger on the network, can cause the problem.
-bool is_about_client(ProblemKind kind) {
-  if (kind == ProblemKind::sparkplug_host_absent) return false;
-  return (kind >= ProblemKind::shared_client_id && kind <= ProblemKind::orphaned_session) ||
-         kind == ProblemKind::loop || kind == ProblemKind::untrusted_bridge ||
-         kind == ProblemKind::filter_mismatch;
 }
 
 Alert alert_of(const Problem& problem) {
@@ -166,7 +140,7 @@ void AlertRules::find_present(const AlertConfig& config, const AlertFacts& facts
   const auto is_due = [&](const Problem& one) {
     return may_begin && facts.log_time - one.since >= delay;
   };
-  if (is_about_client(kind)) {
+  if (has_trait(kind, kOfDevice)) {
     const Key key(kind, "");
     // The alert ends at half the threshold, so that one client cannot switch it on and off.
     const bool holds = announced_.contains(key) ? open.size() > config.min_clients / 2
@@ -193,7 +167,7 @@ void AlertRules::watch_problems(const AlertConfig& config, const AlertFacts& fac
     // watch_pair() reports these two.
     const bool is_covered = kind == ProblemKind::no_primary ||
                             (kind == ProblemKind::no_standby && (awaits_whole_ || !leads));
-    if (is_covered || rule_of(kind).is_effect) continue;
+    if (is_covered || has_trait(kind, kEffect)) continue;
     if (const std::vector<Problem> open = problems.open(kind); !open.empty())
       find_present(config, facts, open, present);
   }
@@ -202,7 +176,7 @@ void AlertRules::watch_problems(const AlertConfig& config, const AlertFacts& fac
     const ProblemKind kind = entry->first.first;
     Announced& one = entry->second;
     const bool was_gone = !one.gone_at.is_never();
-    const bool has_come_true = warning_came_true(problems, kind, entry->first.second);
+    const bool has_come_true = problems.has_come_true(kind, entry->first.second);
     const bool is_gone = !present.contains(entry->first) && !has_come_true;
     one.gone_at = is_gone ? std::min(one.gone_at, facts.steady) : Instant::never();
     const bool is_ours = leads || is_about_machine(kind);
@@ -217,15 +191,15 @@ void AlertRules::watch_problems(const AlertConfig& config, const AlertFacts& fac
   for (const auto& [key, alert] : present) {
     const bool is_new = announced_.try_emplace(key, Announced{alert}).second;
     if (is_new && (leads || is_about_machine(key.first)))
-      add(alert, facts, is_urgent_problem(key.first));
+      add(alert, facts, has_trait(key.first, kUrgent));
   }
 }
 
 void AlertRules::add(Alert alert, const AlertFacts& facts, bool is_urgent) {
   is_urgent_ = is_urgent_ || is_urgent;
   const ProblemKind kind = problem_kind_of(alert.kind);
-  const bool is_first_warning = alert.event == Alert::Event::problem && is_loss_imminent(kind) &&
-                                warnings_.insert(kind).second;
+  const bool is_first_warning = alert.event == Alert::Event::problem &&
+                                has_trait(kind, kWarnsOfLoss) && warnings_.insert(kind).second;
   if (!is_urgent && !is_first_warning && next_.alerts.size() >= kAlertsMax) {
     ++next_.omitted;
     return;

@@ -1,10 +1,8 @@
 #include "diagnostics/problem_history.hpp"
 
 #include "base/fmt.hpp"
-#include "broker/telemetry/problem_warnings.hpp"
 
 #include <algorithm>
-#include <array>
 #include <set>
 #include <utility>
 
@@ -19,27 +17,19 @@ bool stays_on_node(ProblemKind kind) {
 
 // Returns how long a new Node needs to find a problem of its machine.
 Milliseconds time_to_find_again(ProblemKind kind) {
-  if (kind == ProblemKind::slow_disk || kind == ProblemKind::disk_filling) return 11min;  // Trends.
+  if (has_trait(kind, kTrend)) return 11min;
   return 15s;
 }
 
 bool records_start(const Problem& problem, const ProblemHistory::Observer& observer) {
   if (stays_on_node(problem.kind)) return problem.subject == observer.node;
-  const bool is_local =
-      problem.kind == ProblemKind::http_flood || problem.kind == ProblemKind::console_login ||
-      problem.kind == ProblemKind::sign_on_refused || problem.kind == ProblemKind::long_step;
-  return !problem.is_copy && (observer.leads || is_local);
+  return !problem.is_copy && (observer.leads || has_trait(problem.kind, kSeenLocally));
 }
 
 // Returns the words that announce the end of a problem. A finding about the standby also ends when
 // the standby disconnects or takes over, so its end is no proof of a repair.
 std::string problem_end_prefix(const Problem& problem, std::string_view node) {
-  constexpr std::array kOfStandby = {
-      ProblemKind::standby_behind,  ProblemKind::standby_sink,  ProblemKind::standby_not_ready,
-      ProblemKind::standby_bridge,  ProblemKind::modes_differ,  ProblemKind::settings_differ,
-      ProblemKind::versions_differ, ProblemKind::clocks_differ, ProblemKind::vip_on_standby,
-      ProblemKind::needs_standby,   ProblemKind::no_heartbeats};
-  const bool needs_peer = std::ranges::count(kOfStandby, problem.kind) > 0 ||
+  const bool needs_peer = has_trait(problem.kind, kOfStandby) ||
                           (problem.kind == ProblemKind::port_blocked && problem.subject != node) ||
                           (problem.kind == ProblemKind::doctor &&
                            !problem.subject.starts_with(fmt::format("{} (", node)));
@@ -171,7 +161,7 @@ std::vector<timeline::Entry> ProblemHistory::poll(const Problems& problems,
       Known& known = one->second;
       if (known.awaited_until.is_never())
         known.awaited_until = observer.now + time_to_find_again(kind);
-      const bool came_true = warning_came_true(problems, kind, one->first);
+      const bool came_true = problems.has_come_true(kind, one->first);
       if (problems.is_open(kind, one->first) ||
           (observer.now < known.awaited_until && !came_true)) {
         ++one;

@@ -145,27 +145,44 @@ enum class ProblemKind : std::uint8_t {
 };
 inline constexpr std::size_t kProblemKinds = static_cast<std::size_t>(ProblemKind::count);
 
+// The properties that decide how the log, the alerts and the timeline treat a kind.
+enum ProblemTrait : unsigned {
+  kNoTrait = 0,
+  kOfMachine = 1U << 0U,    // See is_about_machine().
+  kSeenLocally = 1U << 1U,  // A standby observes the problem too, and records its start.
+  kOfStandby = 1U << 2U,    // The problem also ends when the standby leaves or takes over.
+  kOfDevice = 1U << 3U,     // One device, or a stranger, can cause the problem; alerts count them.
+  kOfHandshake = 1U << 4U,  // An address's handshake has failed. The detail is the port.
+  kUrgent = 1U << 5U,       // The problem stops the service or endangers the data.
+  kWarnsOfLoss = 1U << 6U,  // A loss may be only minutes away.
+  kTrend = 1U << 7U,        // A node needs ten minutes to find the problem.
+  kLongDetail = 1U << 8U,   // The details may name files, and may end with advice.
+  // The log gets one line a minute instead of one for each connection of the client.
+  kHidesConnections = 1U << 9U,
+  kEffect = 1U << 10U,      // Another problem is the cause. Not logged, and only listed on request.
+  kLogsItself = 1U << 11U,  // The detecting code logs each cause, so the problem adds no line.
+};
+
 struct ProblemRule {
   ProblemKind kind{};
   std::string_view name;    // The name in metrics and JSON.
   std::uint32_t times = 1;  // The observations within `within` that make it a problem.
   Seconds within = 60s;
   Seconds resolved_after{};  // The time without an observation that resolves it.
+  unsigned traits = 0;       // The bits of ProblemTrait.
   // The description. {subject}, {address}, {detail} and {other} stand for the fields of a Problem,
   // {action} for the first word of `other`. In a command a field is {subject argument} or {subject
   // word}, see base/shell_word.hpp.
   std::string_view finding;
   std::string_view remedy;
-  // Whether the log gets one line a minute instead of one for each connection of the client.
-  bool hides_connections = false;
-  // Whether another problem causes it, so that it is not logged and only listed on request.
-  bool is_effect = false;
-  // Whether the code that detects it logs each cause, so that the problem adds no line.
-  bool logs_itself = false;
   Seconds spacing{};  // An observation that follows the last one sooner is ignored.
 };
 
 const ProblemRule& rule_of(ProblemKind kind);
+// Returns whether the kind's rule has the trait. ProblemKind::count has none.
+bool has_trait(ProblemKind kind, ProblemTrait trait);
+// Returns the worse problem that this kind warns of, or ProblemKind::count.
+ProblemKind warned_of(ProblemKind kind);
 // Returns the kind with this name, or ProblemKind::count if this version does not know it.
 ProblemKind problem_kind_of(std::string_view name);
 

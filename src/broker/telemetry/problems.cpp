@@ -11,33 +11,10 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kProblemReportInterval = 60s;
-constexpr std::array kMachineProblems = {
-    ProblemKind::disk_full,       ProblemKind::store_damaged,  ProblemKind::disk_stalled,
-    ProblemKind::kubernetes_api,  ProblemKind::relay_failed,   ProblemKind::resyncing,
-    ProblemKind::archive_stalled, ProblemKind::no_backup,      ProblemKind::config_refused,
-    ProblemKind::alert_failed,    ProblemKind::duplicate_node, ProblemKind::unclean_start,
-    ProblemKind::set_aside,       ProblemKind::deleted_user,   ProblemKind::audit_failed,
-    ProblemKind::disk_filling,    ProblemKind::slow_disk,      ProblemKind::timeline_failed};
 
-// The details of these problems may name files, and may end with advice.
 std::string_view cut_detail(ProblemKind kind, std::string_view text) {
-  const bool is_about_sink = kind >= ProblemKind::sink_stalled && kind <= ProblemKind::standby_sink;
-  const bool is_long = is_about_sink || kind == ProblemKind::no_primary ||
-                       kind == ProblemKind::port_blocked || kind == ProblemKind::bridge_down ||
-                       kind == ProblemKind::relay_failed || kind == ProblemKind::store_damaged ||
-                       kind == ProblemKind::archive_stalled || kind == ProblemKind::no_backup ||
-                       kind == ProblemKind::standby_not_ready || kind == ProblemKind::unreachable ||
-                       kind == ProblemKind::vip_unchecked || kind == ProblemKind::alert_failed ||
-                       kind == ProblemKind::handshakes_fail || kind == ProblemKind::doctor ||
-                       kind == ProblemKind::witness_down || kind == ProblemKind::standby_bridge ||
-                       kind == ProblemKind::timeline_failed;
-  return is_long ? text.substr(0, 4 * Problems::kTextMax) : Problems::cut(text);
-}
-
-// Returns whether the problem is an address's failed handshake. Its detail is then the port.
-bool is_failed_handshake(ProblemKind kind) {
-  return kind == ProblemKind::plain_on_tls_port || kind == ProblemKind::mqtt_on_http_port ||
-         (kind >= ProblemKind::server_certificate && kind <= ProblemKind::tls_failed);
+  return has_trait(kind, kLongDetail) ? text.substr(0, 4 * Problems::kTextMax)
+                                      : Problems::cut(text);
 }
 
 // Returns how long a new primary must look for an inherited problem before silence resolves it.
@@ -102,7 +79,7 @@ std::string remedy_of(const Problem& problem) {
 }
 
 bool is_about_machine(ProblemKind kind) {
-  return std::ranges::count(kMachineProblems, kind) > 0;
+  return has_trait(kind, kOfMachine);
 }
 
 std::string encode_problem(const Problem& problem) {
@@ -142,8 +119,9 @@ std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all) {
     if (one.kind == ProblemKind::handshakes_fail && one.is_open())
       failing_ports.insert(one.subject);
   for (const Problem& one : all) {
-    if (rule_of(one.kind).is_effect) continue;
-    if (is_failed_handshake(one.kind) && failing_ports.contains(port_subject(one.detail))) continue;
+    if (has_trait(one.kind, kEffect)) continue;
+    if (has_trait(one.kind, kOfHandshake) && failing_ports.contains(port_subject(one.detail)))
+      continue;
     if (one.resolved && one.kind == ProblemKind::queue_near_limit)
       continue;  // It is full now, or empty.
     std::vector<std::size_t>& known = places[{one.kind, one.resolved}];
@@ -275,9 +253,10 @@ std::vector<Problems::Update> Problems::poll(Instant now) {
       Problem& problem = row.problem;
       if (!problem.is_open()) continue;
       const ProblemRule& rule = rule_of(problem.kind);
-      const bool is_covered = is_failed_handshake(problem.kind) &&
+      const bool is_covered = has_trait(problem.kind, kOfHandshake) &&
                               is_open(ProblemKind::handshakes_fail, port_subject(problem.detail));
-      const bool is_logged = !rule.is_effect && !rule.logs_itself && !is_covered;
+      const bool is_logged =
+          !has_trait(rule.kind, kEffect) && !has_trait(rule.kind, kLogsItself) && !is_covered;
       row.window = std::min(row.window, now);
       const bool has_looked = !problem.is_copy || now - row.window >= time_to_observe(problem.kind);
       if (row.resolve_pending || (has_looked && now - problem.last >= rule.resolved_after)) {
@@ -290,8 +269,8 @@ std::vector<Problems::Update> Problems::poll(Instant now) {
       } else if (row.reported.ms == 0) {
         updates.push_back({Change::began, problem});
         row.reported = now;
-      } else if (rule.hides_connections && now - row.reported >= kProblemReportInterval &&
-                 problem.last > row.reported) {
+      } else if (has_trait(rule.kind, kHidesConnections) &&
+                 now - row.reported >= kProblemReportInterval && problem.last > row.reported) {
         updates.push_back({Change::continues, problem});
         row.reported = now;
       }
@@ -302,7 +281,8 @@ std::vector<Problems::Update> Problems::poll(Instant now) {
 
 bool Problems::hides_connections(std::string_view client_id) const {
   return std::any_of(rows_.begin(), rows_.end(), [&](const Rows& rows) {
-    if (rows.empty() || !rule_of(rows.begin()->second.problem.kind).hides_connections) return false;
+    if (rows.empty() || !has_trait(rows.begin()->second.problem.kind, kHidesConnections))
+      return false;
     const auto found = rows.find(cut(client_id));
     if (found == rows.end()) return false;
     const Problem& problem = found->second.problem;

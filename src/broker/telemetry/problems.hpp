@@ -94,6 +94,11 @@ class Problems {
 
   // Returns whether the problem is confirmed and not resolved.
   [[nodiscard]] bool is_open(ProblemKind kind, std::string_view subject) const;
+  // Returns whether `kind` is a warning, and the problem that it warns of is open for `subject`.
+  // Neither the timeline nor an alert calls such a warning resolved.
+  [[nodiscard]] bool has_come_true(ProblemKind kind, std::string_view subject) const {
+    return warned_of(kind) != ProblemKind::count && is_open(warned_of(kind), subject);
+  }
   // Resolves a problem at once without logging it, because it has turned into another one.
   void end(ProblemKind kind, std::string_view subject);
   // Lets the next poll() resolve the problem, unless it is observed again first.

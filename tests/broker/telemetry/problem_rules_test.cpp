@@ -24,6 +24,7 @@ TEST_CASE("each kind of problem has a name, a sentence and a remedy, and knows w
     }
   }
   CHECK(problem_kind_of("of a newer version") == ProblemKind::count);
+  CHECK_FALSE(has_trait(ProblemKind::count, kLongDetail));
 }
 
 }  // namespace tandemq
