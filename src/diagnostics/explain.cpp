@@ -148,11 +148,13 @@ void note_late_departure(const timeline::Entry& outage, std::vector<HistoryRow>&
                                   [&outage](const HistoryRow& one) { return one.at < outage.at; });
   for (; row != rows.end() && row->at <= end; ++row) {
     if (row->kind == HistoryKind::opened || row->kind == HistoryKind::resumed) return;
-    if (row->kind == HistoryKind::suspended &&
-        (row->text.empty() || row->text == "the broker stopped"))
-      row->text = fmt::format(
-          "the broker stopped serving about {:.1f} s earlier; recorded after that outage",
-          to_seconds(row->at - outage.at));
+    const bool has_stopped =
+        mqtt::ReasonCode{row->detail} == mqtt::ReasonCode::server_shutting_down;
+    if (row->kind != HistoryKind::suspended || (!has_stopped && !row->text.empty())) continue;
+    row->detail = 0;  // A later outage must not claim the row.
+    row->text =
+        fmt::format("the broker stopped serving about {:.1f} s earlier; recorded after that outage",
+                    to_seconds(row->at - outage.at));
   }
 }
 

@@ -45,7 +45,8 @@ void resume_session(Step& step, SessionId id) {
   remove_overlong_filters(step, *session);
   expand_stored_queues(step, id);
   if (session->connected()) {
-    step.record_event(HistoryKind::suspended, id, {}, "the broker stopped");
+    step.record_event(HistoryKind::suspended, id, mqtt::ReasonCode::server_shutting_down,
+                      "the broker stopped");
     step.apply(SessionSuspended{id, session->expiry_s, step.now});
   }
   step.watch(step.state.session(id)->expires_at(), {Due::Kind::session, index(id), {}});

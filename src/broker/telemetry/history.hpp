@@ -28,7 +28,7 @@ enum class HistoryKind : std::uint8_t {
   opened,        // A new session was opened. Text: address.
   resumed,       // The client has reconnected. Text: address.
   refused,       // A CONNECT was refused; no session. Text: client id. Detail: ReasonCode.
-  suspended,     // The connection has ended. Text: cause.
+  suspended,     // The connection has ended. Text: cause. Detail: 0x8B if the broker stopped.
   ended,         // The session has ended. Text: client id.
   subscribed,    // Text: filter. Detail: ReasonCode of SUBACK.
   unsubscribed,  // Text: filter. Detail: ReasonCode of UNSUBACK.
