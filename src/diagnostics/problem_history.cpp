@@ -26,15 +26,13 @@ bool records_start(const Problem& problem, const ProblemHistory::Observer& obser
   return !problem.is_copy && (observer.leads || has_trait(problem.kind, kSeenLocally));
 }
 
-// Returns the words that announce the end of a problem. A finding about the standby also ends when
-// the standby disconnects or takes over, so its end is no proof of a repair.
-std::string problem_end_prefix(const Problem& problem, std::string_view node) {
-  const bool needs_peer = has_trait(problem.kind, kOfStandby) ||
-                          (problem.kind == ProblemKind::port_blocked && problem.subject != node) ||
-                          (problem.kind == ProblemKind::doctor &&
-                           !problem.subject.starts_with(fmt::format("{} (", node)));
-  return needs_peer ? "No longer reported (fixed, or the standby left or took over): "
-                    : "Resolved: ";
+// Returns whether the finding is about the standby. Such a finding also ends when the standby
+// disconnects or takes over, so its end is no proof of a repair.
+bool ends_with_standby(const Problem& problem, std::string_view node) {
+  return has_trait(problem.kind, kOfStandby) ||
+         (problem.kind == ProblemKind::port_blocked && problem.subject != node) ||
+         (problem.kind == ProblemKind::doctor &&
+          !problem.subject.starts_with(fmt::format("{} (", node)));
 }
 
 timeline::Entry problem_entry(timeline::Kind kind, Problem problem,
@@ -42,12 +40,14 @@ timeline::Entry problem_entry(timeline::Kind kind, Problem problem,
   problem.since += -observer.ahead;
   problem.last += -observer.ahead;
   problem.resolved = kind == timeline::Kind::resolved;
+  const char* const end = problem.may_persist
+                              ? "No longer reported (fixed, or the standby left or took over): "
+                              : "Resolved: ";
   return {.at = observer.now - observer.ahead,
           .kind = kind,
           .subject = problem.subject,
           .code = std::string(rule_of(problem.kind).name),
-          .text = (problem.resolved ? problem_end_prefix(problem, observer.node) : "") +
-                  finding_of(problem),
+          .text = (problem.resolved ? end : "") + finding_of(problem),
           .data = encode_problem(problem)};
 }
 
@@ -169,8 +169,10 @@ std::vector<timeline::Entry> ProblemHistory::poll(const Problems& problems,
       }
       const bool is_inherited = observer.leads && known.problem.is_copy && !stays_on_node(kind);
       if (known.start == Start::recorded || is_inherited) {
+        const bool is_displaced = open.size() == Problems::kRowsMax;
+        known.problem.may_persist = is_displaced || ends_with_standby(known.problem, observer.node);
         entries.push_back(problem_entry(timeline::Kind::resolved, known.problem, observer));
-        if (open.size() == Problems::kRowsMax)
+        if (is_displaced)
           entries.back().text = "Displaced by newer ones of its kind: " + finding_of(known.problem);
         if (came_true) {
           entries.back().kind = timeline::Kind::problem;  // Its data still end the episode.

@@ -23,9 +23,9 @@ test('devices that leave together are an incident, unlike one that flaps or a br
   for (const change of [{ subject: 'a' }, { code: 'broker_stopped' }]) assert.deepEqual(crowdsIn(crowd.map((row) => ({ ...row, ...change }))), []);
 });
 
-test('a title says resolved exactly if the text does, and a run never mixes the two', () => {
+test('a title says resolved exactly if the row does, and a run never mixes the two', () => {
   for (const kind of ['alert', 'resolved']) {
-    const rows = ['Other: x', 'Resolved: x'].map((text, at) => ({ at, kind, text, code: 'x', subject: 'a' }));
+    const rows = [false, true].map((resolved, at) => ({ at, kind, resolved, code: 'x', subject: 'a' }));
     assert.deepEqual(rows.map((row) => /resolved/i.test(headingOf(row).title)), [false, true]);
     assert.equal(inRuns(rows).length, 2);
   }

@@ -141,7 +141,9 @@ TEST_CASE("the end of a finding about the standby does not claim a repair") {
     pair.nodes["a"].problems.end(kind, subject);
     pair.poll();
     REQUIRE(pair.entries.size() == 2);
-    return pair.entries.back().text;
+    const timeline::Entry& end = pair.entries.back();
+    CHECK(decode_problems(end.data).at(0).may_persist != end.text.starts_with("Resolved: "));
+    return end.text;
   };
   for (const auto kind : {ProblemKind::standby_bridge, ProblemKind::settings_differ})
     CHECK(end_text(kind, "b").starts_with("No longer reported"));

@@ -622,6 +622,7 @@ events:
   summary: text The text, together with the topic and the count.
   count: integer The number of similar events that the row stands for.
   last_at?: time The time of the last of these events.
+  resolved?: boolean In an alert or the end of a problem: whether it is reported as resolved.
   has_more?: boolean In the first row: the limit has left out older events.
   complete_since?: time In a note: older events of the period are not on record.
   term?

@@ -5,6 +5,7 @@
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
+#include "broker/telemetry/problems.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -55,6 +56,12 @@ Json event_row(const timeline::Entry& entry) {
   if (entry.kind == timeline::Kind::role || entry.kind == timeline::Kind::outage)
     if (const auto fields = parse_json(entry.data); fields && fields->is_object())
       row.update(*fields);
+  if (entry.kind == timeline::Kind::resolved)
+    for (const Problem& problem : decode_problems(entry.data))
+      row["resolved"] = !problem.may_persist;
+  if (entry.kind == timeline::Kind::alert)
+    if (const auto fields = parse_json(entry.data); fields && fields->is_object())
+      row["resolved"] = text_of(*fields, "event") == "resolved";
   return row;
 }
 

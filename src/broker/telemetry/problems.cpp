@@ -63,7 +63,9 @@ Problem read_problem(Reader& reader) {
   problem.since.ms = static_cast<std::int64_t>(reader.u64());
   problem.last.ms = static_cast<std::int64_t>(reader.u64());
   problem.count = reader.varint();
-  problem.resolved = reader.u8() != 0;
+  const std::uint8_t end = reader.u8();
+  problem.resolved = end != 0;
+  problem.may_persist = end == 2;
   problem.confirmed = true;
   return problem;
 }
@@ -92,7 +94,7 @@ std::string encode_problem(const Problem& problem) {
   writer.u64(static_cast<std::uint64_t>(problem.since.ms));
   writer.u64(static_cast<std::uint64_t>(problem.last.ms));
   writer.varint(problem.count);
-  writer.u8(problem.resolved ? 1 : 0);
+  writer.u8(!problem.resolved ? 0 : problem.may_persist ? 2 : 1);
   return bytes;
 }
 

@@ -42,6 +42,7 @@ struct Problem {
   bool resolved = false;
   std::uint64_t others = 0;  // The omitted problems of this kind, see first_of_each_kind().
   bool is_copy = false;      // Whether the row was received from a primary since the problem began.
+  bool may_persist = false;  // Whether its end is no proof of a repair. Only set in the timeline.
 
   [[nodiscard]] bool is_open() const { return confirmed && !resolved; }
 };

@@ -27,7 +27,6 @@ export const problemTone = (kind) => (SEVERE.test(kind) ? 'bad' : 'warn');
 export const isClientProblem = (kind, subject) => OF_CLIENTS.test(kind) && !ADDRESS.test(subject);
 // The other rows of the kind `outage` say what followed one.
 export const beginsOutage = (row) => row.kind === 'outage' && row.downtime_ms !== undefined;
-const saysResolved = ({ text }) => /^Resolved: /.test(text);
 
 // Returns {tone, icon, title}, and `client` or `name` if the row has a subject to show.
 export function headingOf(row) {
@@ -40,9 +39,9 @@ export function headingOf(row) {
     case 'outage': return heading('devices', AFTER_OUTAGE[code] ?? ['warn', words(code)]);
     case 'role': return heading('server', [ROLE_TROUBLE.test(code) ? 'warn' : 'neutral', `Node ${subject}`]);
     case 'problem': return heading('problems', [problemTone(code), words(code)], about);
-    case 'resolved': return saysResolved(row) ? heading('check', ['good', `Resolved: ${words(code)}`], about)
+    case 'resolved': return row.resolved ? heading('check', ['good', `Resolved: ${words(code)}`], about)
       : heading('info', ['neutral', `No longer reported: ${words(code)}`], about);
-    case 'alert': return heading('alerts', ['neutral', `${saysResolved(row) ? 'Alert resolved' : 'Alert'}: ${words(code)}`], about);
+    case 'alert': return heading('alerts', ['neutral', `${row.resolved ? 'Alert resolved' : 'Alert'}: ${words(code)}`], about);
     case 'change': return heading('edit', ['info', 'Change'], { name: subject && `by ${subject}` });
     default: return heading('info', ['neutral', words(kind)], { name: subject });
   }
@@ -55,7 +54,7 @@ export function inRuns(rows) {
   const latest = new Map();
   for (const row of rows) {
     const { at, kind, code, subject } = row;
-    const event = `${kind} ${code} ${saysResolved(row)}`;
+    const event = `${kind} ${code} ${row.resolved}`;
     const ownEvent = `${event} ${subject}`;
     const within = (key, ms) => at - latest.get(key)?.at < ms && latest.get(key).run;
     const standsAlone = ['role', 'outage', 'change'].includes(kind);
