@@ -86,6 +86,8 @@ using ShowTime = std::string (*)(std::int64_t ms);
 // Returns notes for the operator about the client's connection, problems, lost messages and queue.
 std::vector<std::string> explain_client(const ClientSnapshot& snapshot,
                                         const std::vector<HistoryRow>& rows, ShowTime show);
+// Returns the one of those notes that describes this problem.
+std::string explain_problem(const Problem& problem, ShowTime show);
 // Appends a note with the total for each reason why messages of the rows were lost.
 void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
                 std::vector<std::string>& notes);

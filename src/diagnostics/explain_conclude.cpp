@@ -220,16 +220,20 @@ std::string describe_blocked_topic(const BlockedTopic& stopped) {
       shell_argument(stopped.clients.front()));
 }
 
+std::string explain_problem(const Problem& problem, ShowTime show) {
+  return fmt::format("Problem {} {}, {}: {}{}", problem.resolved ? "until" : "since",
+                     show(problem.resolved ? problem.last.ms : problem.since.ms),
+                     plural(problem.count, "time"), finding_of(problem),
+                     problem.resolved ? "" : " " + remedy_of(problem));
+}
+
 std::vector<std::string> explain_client(const ClientSnapshot& snapshot,
                                         const std::vector<HistoryRow>& rows, ShowTime show) {
   std::vector<std::string> notes{describe_presence(snapshot, rows, show)};
   for (const Problem& problem : snapshot.problems) {
     if (problem.kind == ProblemKind::publisher_blocked && !problem.resolved)
       continue;  // See held_by.
-    notes.push_back(fmt::format("Problem {} {}, {}: {}{}", problem.resolved ? "until" : "since",
-                                show(problem.resolved ? problem.last.ms : problem.since.ms),
-                                plural(problem.count, "time"), finding_of(problem),
-                                problem.resolved ? "" : " " + remedy_of(problem)));
+    notes.push_back(explain_problem(problem, show));
   }
   if (!snapshot.held_by.empty())
     notes.push_back(

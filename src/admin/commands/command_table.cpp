@@ -50,6 +50,7 @@ common:
 
 Note:
   note: text A line for people. Its wording may change.
+  about?: text Only from explain: problem for an open problem, or search for the searched period.
 Omitted:
   omitted: integer The number of items that were left out at this point.
 Change:

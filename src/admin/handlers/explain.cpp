@@ -365,6 +365,7 @@ std::vector<Json> explanation_lines(const ExplainQuery& query, const std::vector
   notes.push_back(search_range_note(range));
   if (first > 0) notes.back() += " Older rows were left out: use --until or --limit.";
   for (std::string& note : notes) lines.push_back(Json{{"note", std::move(note)}});
+  lines.back()["about"] = "search";
   return lines;
 }
 
@@ -656,7 +657,13 @@ Result<std::vector<Json>> explain_for_client(const AdminContext& admin, const Ex
   std::erase_if(rows, [&](const HistoryRow& row) {
     return !query.topic.empty() && !concerns(row, query.topic);
   });
-  return explanation_lines(query, rows, std::move(notes), range);
+  std::vector<Json> lines = explanation_lines(query, rows, std::move(notes), range);
+  std::set<std::string> open_problems;
+  for (const Problem& problem : snapshot->problems)
+    if (!problem.resolved) open_problems.insert(explain_problem(problem, show_log_time));
+  for (Json& line : lines)
+    if (open_problems.contains(text_of(line, "note"))) line["about"] = "problem";
+  return lines;
 }
 
 Result<RowSource> explain(const AdminContext& admin, const Json& arguments) {

@@ -11,7 +11,6 @@ import { toast } from './toasts.js';
 const TIMEOUT_MS = 120_000;  // Importing many users takes long.
 const RETRY_MS = 500;
 const RETRIES = 40;
-const OUTCOME = /^(dry run|unchanged): /;  // The last line of a dry run.
 const HARM = /^harm: /;  // A line about a loss, which the broker accepts only with `force`.
 
 function DiffLine({ text }) {
@@ -28,8 +27,8 @@ function DiffLine({ text }) {
 }
 
 export const Diff = ({ lines }) => html`<div class="diff" tabindex="0" role="group" aria-label="Changes">
-  ${lines.map((line) => (typeof line === 'string' ? line : line.change))
-    .filter((text) => text && !OUTCOME.test(text) && !HARM.test(text)).map((text) => html`<${DiffLine} text=${text} />`)}</div>`;
+  ${lines.filter((line) => line.changed === undefined).map((line) => (typeof line === 'string' ? line : line.change))
+    .filter((text) => text && !HARM.test(text)).map((text) => html`<${DiffLine} text=${text} />`)}</div>`;
 
 // Fails as soon as another node serves the address, because a dead machine never responds.
 async function askPrimary(name, args) {
@@ -65,7 +64,7 @@ export const unchanged = (what, seen, read) => async (askRows) => {
 
 async function dryRun(name, args, version) {
   const rows = await askPrimary(name, { ...args, dry_run: true, if_version: version });
-  const isUnchanged = rows.some((row) => row.changed === false || row.change?.startsWith('unchanged: '));
+  const isUnchanged = rows.some((row) => row.changed === false);
   const harm = rows.filter((row) => HARM.test(row.change)).map((row) => row.change.replace(HARM, '')).join(' ');
   return { args, version, rows, isUnchanged, harm };
 }

@@ -45,7 +45,7 @@ function Details({ session }) {
   ]} /><//>`;
 }
 
-const History = ({ explained }) => html`<${Table} rows=${explained.error ? [] : explained.rows?.toReversed()}
+const History = ({ explained }) => html`<${Table} rows=${explained.error ? [] : explained.rows?.filter(({ event }) => event).toReversed()}
   label="History" columns=${[
     { key: 'event', title: 'Event', sort: false, render: ({ event }) => (event === 'dropped'
       ? html`<${Badge} tone="warn">Dropped<//>` : capital(harmless(event))) },
@@ -83,15 +83,14 @@ function Trace({ client }) {
       empty=${{ icon: 'plot', title: 'Waiting for packets', text: 'Each packet to or from this device appears here.' }} />`;
 }
 
-const isProblem = (note) => note.startsWith('Problem since');
-const isScope = (note) => note.startsWith('Searched: ');
+const notesAbout = (rows, about) => rows.filter((row) => row.about === about).map(({ note }) => note);
 
 const Diagnosis = ({ explained }) => html`<${Card} title="Diagnosis" description="Why this device did or did not get its messages.">
-  <${Loaded} of=${explained}>${({ notes }) => html`
-    ${notes.filter(isProblem).map((note) => html`<${Notice} tone="warn"><${Sentence} text=${note} /><//>`)}
-    <ul class="diagnosis">${notes.filter((note) => !isProblem(note) && !isScope(note)).map((note) => html`
+  <${Loaded} of=${explained}>${({ rows, notes }) => html`
+    ${notesAbout(rows, 'problem').map((note) => html`<${Notice} tone="warn"><${Sentence} text=${note} /><//>`)}
+    <ul class="diagnosis">${notes.map((note) => html`
       <li><${Sentence} text=${note} /></li>`)}</ul>
-    <p class="muted small">${sentence(notes.find(isScope))}</p>`}<//><//>`;
+    <p class="muted small">${sentence(notesAbout(rows, 'search').join(' '))}</p>`}<//><//>`;
 
 export function Device({ client }) {
   const name = harmless(shorten(client, NAME_MAX));

@@ -142,7 +142,8 @@ function Clients({ topic, isTopic, seenPublishers }) {
     <${Facts} items=${[may('explain') && ['Published by', links(publishers, 'No device recently')],
     subscribed.rows && ['Connected subscribers', links(subscribed.rows.map(({ client }) => client), 'None')]]} />
     ${explained.notes.length > 0 && html`<details><summary>Offline subscribers, and filters that almost match</summary>
-      ${explained.notes.map((note) => html`<p class="small"><${Sentence} text=${note} /></p>`)}</details>`}<//>`;
+      ${[...explained.notes, ...explained.rows.flatMap((row) => row.note ?? [])]
+    .map((note) => html`<p class="small"><${Sentence} text=${note} /></p>`)}</details>`}<//>`;
 }
 
 // `row` is the topic's row in the tree, if the tree has it.
