@@ -178,18 +178,7 @@ std::string_view describe_wait(Wait wait) {
 }  // namespace
 
 bool is_about_message(HistoryKind kind) {
-  switch (kind) {
-    case HistoryKind::opened:
-    case HistoryKind::resumed:
-    case HistoryKind::refused:
-    case HistoryKind::suspended:
-    case HistoryKind::ended:
-    case HistoryKind::subscribed:
-    case HistoryKind::unsubscribed:
-      return false;
-    default:
-      return true;
-  }
+  return kind >= HistoryKind::publish_in;
 }
 
 bool concerns(const HistoryRow& row, std::string_view topic) {

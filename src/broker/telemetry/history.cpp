@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
+#include <iterator>
 #include <utility>
 
 namespace tandemq {
@@ -28,53 +29,15 @@ HistoryRow row_of(const HistoryEvent& event, Lsn lsn, std::string_view text) {
 }  // namespace
 
 std::string_view name(HistoryKind kind) {
-  switch (kind) {
-    case HistoryKind::opened:
-      return "session opened";
-    case HistoryKind::resumed:
-      return "session resumed";
-    case HistoryKind::refused:
-      return "CONNECT refused";
-    case HistoryKind::suspended:
-      return "disconnected";
-    case HistoryKind::ended:
-      return "session ended";
-    case HistoryKind::subscribed:
-      return "SUBSCRIBE";
-    case HistoryKind::unsubscribed:
-      return "UNSUBSCRIBE";
-    case HistoryKind::publish_in:
-      return "PUBLISH in";
-    case HistoryKind::publish_refused:
-      return "PUBACK/PUBREC out";
-    case HistoryKind::pubrel_in:
-      return "PUBREL in";
-    case HistoryKind::publish_out:
-      return "PUBLISH out";
-    case HistoryKind::pubrel_out:
-      return "PUBREL out";
-    case HistoryKind::puback_in:
-      return "PUBACK in";
-    case HistoryKind::pubrec_in:
-      return "PUBREC in";
-    case HistoryKind::pubcomp_in:
-      return "PUBCOMP in";
-    case HistoryKind::acknowledged:
-      return "acknowledged";
-    case HistoryKind::queued:
-      return "queued";
-    case HistoryKind::not_queued:
-      return "not queued";
-    case HistoryKind::discarded:
-      return "discarded";
-    case HistoryKind::dropped:
-      return "dropped";
-    case HistoryKind::repeated:
-      return "duplicate";
-    case HistoryKind::returned:
-      return "returned";
-  }
-  return "unknown";
+  // In the order of HistoryKind.
+  constexpr std::string_view kNames[] = {
+      "session opened", "session resumed", "CONNECT refused", "disconnected",      "session ended",
+      "SUBSCRIBE",      "UNSUBSCRIBE",     "PUBLISH in",      "PUBACK/PUBREC out", "PUBREL in",
+      "PUBLISH out",    "PUBREL out",      "PUBACK in",       "PUBREC in",         "PUBCOMP in",
+      "acknowledged",   "queued",          "not queued",      "discarded",         "dropped",
+      "duplicate",      "returned"};
+  static_assert(std::size(kNames) == static_cast<std::size_t>(HistoryKind::returned) + 1);
+  return kind <= HistoryKind::returned ? kNames[static_cast<std::size_t>(kind)] : "unknown";
 }
 
 History::History(std::size_t events_max)

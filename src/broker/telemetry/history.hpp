@@ -32,7 +32,7 @@ enum class HistoryKind : std::uint8_t {
   ended,         // The session has ended. Text: client id.
   subscribed,    // Text: filter. Detail: ReasonCode of SUBACK.
   unsubscribed,  // Text: filter. Detail: ReasonCode of UNSUBACK.
-  publish_in,    // Text: topic. Detail: 1 with DUP.
+  publish_in,    // Text: topic. Detail: 1 with DUP. The kinds from here on are about a message.
   // The PUBACK or PUBREC for a message that was refused or had no subscribers. Detail: ReasonCode,
   // which is always success in MQTT 3.
   publish_refused,
