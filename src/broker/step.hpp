@@ -55,10 +55,9 @@ class Step {
   void send(Connection& connection, Action action) {
     send_at(context.policy.level, connection, std::move(action));
   }
-  // Sends like send(), but waits for this commit level instead of the node's.
-  template <class Action>
   // Sends an output to the connection. If this step has recorded something, the output waits until
   // that is committed at `level` instead of the node's level.
+  template <class Action>
   void send_at(CommitLevel level, Connection& connection, Action action) {
     Outputs& outputs = outputs_for(connection, recorded_ ? level : CommitLevel::memory);
     outputs.list.emplace_back(connection.id, std::move(action));

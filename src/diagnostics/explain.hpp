@@ -55,7 +55,6 @@ struct ClientSnapshot {
   bool disk_low = false;
   std::optional<bool> may_receive;  // Whether it may read the queried topic, if there is one.
   HistoryCursor cursor;             // The cursor for the next History::page().
-  Lsn next_lsn = 0;
   SessionId session_id{};
 };
 

@@ -73,31 +73,19 @@ void check_limit_hits(BrokerContext& context, Instant now) {
   }
 }
 
-// Warns before limits.max_connections is reached.
-void check_connection_count(BrokerContext& context, Instant now) {
-  constexpr std::uint64_t kManyPercent = 85;  // As in the Prometheus rules.
-  const std::uint64_t used = context.clients.admission.clients();
-  const std::uint64_t most = context.policy.limits.of(0).max_connections;
-  if (most == 0 || used * 100 < most * kManyPercent) return;
-  const std::string connected = std::to_string(used);
-  const std::string possible = std::to_string(most);
-  context.telemetry.notes.problems.record({ProblemKind::connections_near_limit,
-                                           context.policy.config.node_id,
-                                           {},
-                                           connected,
-                                           possible,
-                                           0},
-                                          now);
-}
-
-// Reports a shortage of memory, or of processors for password checks.
+// Reports a shortage of connections, of memory, or of processors for password checks.
 void check_load(BrokerContext& context, Instant now) {
+  constexpr std::uint64_t kManyPercent = 85;  // As in the Prometheus rules.
   constexpr Milliseconds kLongLoginWait = 1s;
   constexpr std::uint64_t kSubscriptionShare = 5;
-  const auto record = [&](ProblemKind kind, std::string_view detail) {
+  const auto record = [&](ProblemKind kind, std::string_view detail, std::string_view other = {}) {
     context.telemetry.notes.problems.record(
-        {kind, context.policy.config.node_id, {}, detail, {}, 0}, now);
+        {kind, context.policy.config.node_id, {}, detail, other, 0}, now);
   };
+  const std::uint64_t used = context.clients.admission.clients();
+  const std::uint64_t most = context.policy.limits.of(0).max_connections;
+  if (most > 0 && used * 100 >= most * kManyPercent)
+    record(ProblemKind::connections_near_limit, std::to_string(used), std::to_string(most));
   const MemoryPressure& memory = context.backpressure.memory;
   if (memory.holds_publishers())
     record(ProblemKind::memory_pressure, memory.refuses_connections()
@@ -279,7 +267,6 @@ std::vector<std::string> full_receivers(const BrokerContext& context, std::strin
 
 std::size_t ProblemWatch::poll(BrokerContext& context, Instant now) {
   check_limit_hits(context, now);
-  check_connection_count(context, now);
   check_load(context, now);
   BlockedPublishers blocked;
   std::size_t work = check_drops(context, blocked, now);
@@ -355,16 +342,13 @@ std::size_t ProblemWatch::check_drops(BrokerContext& context, BlockedPublishers&
   std::size_t asked = 0;
   SearchBudget budget;
   for (const Drop& drop : context.telemetry.drops.take_unchecked()) {
-    if (drop.reason == DropReason::outbox_full)
-      problems.record({ProblemKind::slow_reader, drop.client_id, {}, drop.topic, {}, drop.count},
-                      now);
-    if (drop.reason == DropReason::packet_too_large)
-      problems.record({ProblemKind::too_large, drop.client_id, {}, drop.topic, {}, drop.count},
-                      now);
+    const auto record = [&](ProblemKind kind) {
+      problems.record({kind, drop.client_id, {}, drop.topic, {}, drop.count}, now);
+    };
+    if (drop.reason == DropReason::outbox_full) record(ProblemKind::slow_reader);
+    if (drop.reason == DropReason::packet_too_large) record(ProblemKind::too_large);
     note_sparkplug_drop(context, drop, now);
-    if (drop.invalid_topic)
-      problems.record({ProblemKind::bad_topic, drop.client_id, {}, drop.topic, {}, drop.count},
-                      now);
+    if (drop.invalid_topic) record(ProblemKind::bad_topic);
     if (drop.reason != DropReason::queue_full || asked++ >= kBlockedMax) continue;
     const Session* session = session_of_drop(context.state, drop);
     if (session != nullptr) note_overflow(context, *session, drop, now);

@@ -108,10 +108,8 @@ void report_closed(Step& step, const Connection& connection, std::optional<Reaso
   if (step.context.telemetry.trace.active())
     step.trace(connection, {}, fmt::format("closed: {}", cause));
   if (connection.phase == ConnectionPhase::ready) {
-    if (reason != ReasonCode::success && reason != ReasonCode::session_taken_over)
-      note_loss(step, connection, cause);
     if (reason != ReasonCode::session_taken_over)
-      note_flapping(step, connection, cause, reason == ReasonCode::success);
+      note_connection_end(step, connection, cause, reason == ReasonCode::success);
     step.record_event(HistoryKind::suspended, connection.session, {}, cause);
     record_visit(step, connection, timeline::Kind::disconnected, closing_code(reason),
                  plain_reason(cause));

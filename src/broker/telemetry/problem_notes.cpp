@@ -113,18 +113,15 @@ void note_refusal(Step& step, const Connection& connection, ReasonCode reason,
          connection.client_id, connection.origin->address, cause});
 }
 
-void note_loss(Step& step, const Connection& connection, std::string_view cause) {
-  if (connection.origin->admin) return;
-  step.record_problem(
-      {ProblemKind::reconnects, connection.client_id, connection.origin->address, cause});
-}
-
 // A device that wakes, publishes and sends DISCONNECT is healthy, however often it does so.
-void note_flapping(Step& step, const Connection& connection, std::string_view cause,
-                   bool is_orderly) {
+void note_connection_end(Step& step, const Connection& connection, std::string_view cause,
+                         bool is_orderly) {
   constexpr Milliseconds kWakeTimeMax = 30s;
   const Milliseconds life = step.now - connection.origin->opened_at;
   if (connection.origin->admin || (is_orderly && life < kWakeTimeMax)) return;
+  if (!is_orderly)
+    step.record_problem(
+        {ProblemKind::reconnects, connection.client_id, connection.origin->address, cause});
   Problems& problems = step.context.telemetry.notes.problems;
   if (life > rule_of(ProblemKind::flapping).within ||
       problems.is_open(ProblemKind::reconnects, connection.client_id))

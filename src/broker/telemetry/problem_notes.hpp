@@ -21,12 +21,10 @@ inline constexpr std::string_view kDrillClientPrefix = "tandemq-drill-";
 // Reports that the broker refuses or ends a connection. Call it before the phase changes.
 void note_refusal(Step& step, const Connection& connection, mqtt::ReasonCode reason,
                   std::string_view cause);
-// Reports that the connection of an accepted client ended without a normal DISCONNECT.
-void note_loss(Step& step, const Connection& connection, std::string_view cause);
-// Counts any end of an accepted client's connection towards ProblemKind::flapping. `is_orderly`
-// says whether the client has sent a normal DISCONNECT.
-void note_flapping(Step& step, const Connection& connection, std::string_view cause,
-                   bool is_orderly);
+// Counts the end of an accepted client's connection towards ProblemKind::flapping, and towards
+// ProblemKind::reconnects unless the client has sent a normal DISCONNECT (`is_orderly`).
+void note_connection_end(Step& step, const Connection& connection, std::string_view cause,
+                         bool is_orderly);
 // Reports a client that has closed its connection as lwIP does when it cannot read a burst.
 void note_hangup(Step& step, const Connection& connection);
 // Reports that `next` takes over the client id of `earlier`. Returns true if it seems to be the
