@@ -1,6 +1,5 @@
 #include "diagnostics/inspect.hpp"
 
-#include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "config/queue_full_rule.hpp"
 

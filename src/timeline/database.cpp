@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <utility>
-#include <vector>
 
 namespace tandemq::timeline {
 namespace {

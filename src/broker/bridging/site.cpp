@@ -13,7 +13,6 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace tandemq {
 namespace {

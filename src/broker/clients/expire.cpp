@@ -16,7 +16,6 @@
 #include "broker/telemetry/sys.hpp"
 
 #include <algorithm>
-#include <string>
 
 namespace tandemq {
 namespace {
