@@ -1,8 +1,12 @@
 #include "pair/pair_links.hpp"
 
+#include "base/fmt.hpp"
+#include "net/mqtt_server.hpp"
+#include "net/relay/relay.hpp"
 #include "pair/pair_service.hpp"
 #include "pair/pair_status.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include <asio/post.hpp>
@@ -26,6 +30,7 @@ void PairLinks::lead(const Primary& primary, Feed& feed, LogSender::Shared share
 
 void PairLinks::reload() {
   connector_->set_secrets(node_.settings.secrets);
+  configure_relay();
 }
 
 void PairLinks::poll() {
@@ -166,6 +171,44 @@ void PairLinks::dial_now() {
   });
 }
 
+// ---------------------------------------------------------------- the relay
+
+void PairLinks::start_relay() const {
+  configure_relay();
+  if (node_.relay != nullptr) node_.relay->start();
+}
+
+void PairLinks::configure_relay() const {
+  if (node_.relay == nullptr) return;
+  const LimitsConfig limits = with_clients_max(node_.config()).limits;
+  node_.relay->configure(
+      {node_.settings.secrets, relay_clients_max(limits.max_connections), limits.connect_timeout});
+}
+
+bool PairLinks::follows() const {
+  return !leads() && has_link() && receiver_->standby().phase() != Standby::Phase::greeting;
+}
+
+void PairLinks::poll_relay() {
+  const bool is_up = follows();
+  if (std::exchange(followed_, is_up) != is_up && node_.relay != nullptr)
+    node_.relay->on_link_changed(is_up);
+}
+
+// A standby without the setting reports that too, because a load balancer would send it clients.
+void PairLinks::add_relay_to(PairStatus& status) const {
+  const bool is_set = node_.relay != nullptr;
+  const bool differs =
+      follows() && std::ranges::count(status.peer.different_settings, "failover.relay") > 0;
+  if (!is_set && !differs) return;
+  RelayStats& relay = status.relay.emplace(is_set ? node_.relay->stats() : RelayStats());
+  relay.refusals = connector_->relay_refusals();
+  if (leads()) relay.problem.clear();
+  if (differs)
+    relay.problem =
+        fmt::format("failover.relay is {} here, and {} on the primary", is_set, !is_set);
+}
+
 // ---------------------------------------------------------------- status
 
 std::string PairLinks::obstacle() const {
@@ -216,6 +259,7 @@ void PairLinks::add_to(PairStatus& status) const {
       controller_.peer().blocker.kind == Blocker::Kind::disk)
     peer.problem = failover::kDiskBlocker.text;
   if (!leads() && !receiver_->sync_error().empty()) peer.problem = receiver_->sync_error();
+  add_relay_to(status);
 }
 
 void PairLinks::add_role_to(PairStatus& status) const {

@@ -1,6 +1,7 @@
 // PairLinks: the replication links of this node. A LogReceiver follows the primary until this node
 // is promoted, and then a LogSender feeds the standby. A PeerConnector opens the connections for
 // both. The PairController decides whether this node may dial, and whether it accepts a peer.
+// The Relay, which outlives the Node, gets its settings and the state of the link from here.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -34,7 +35,7 @@ class PairLinks {
   // Starts as a standby, which dials when the controller permits it. Fails if the secrets or the
   // TLS files cannot be read, or if replication.listen cannot be opened.
   Result<void> start();
-  // Applies the current secrets to future connections.
+  // Applies the current secrets to future connections, and the current limits to the relay.
   void reload();
   // Passes the state of this node's disk, and its wish to hand over, to the Feed or the Standby.
   void poll();
@@ -62,7 +63,10 @@ class PairLinks {
   // Returns the standby's node.id; empty if it has never been seen. Only for a primary.
   [[nodiscard]] const std::string& standby() const { return sender_->peer(); }
 
-  [[nodiscard]] RelayRefusals relay_refusals() const { return connector_->relay_refusals(); }
+  void start_relay() const;
+  // Tells the relay when the link to the primary has come or gone. Call it only while this node is
+  // a standby and does not stop: a link that ends with a restart says nothing about the primary.
+  void poll_relay();
 
   void add_to(failover::PairView& view) const;
   void add_to(PairStatus& status) const;
@@ -87,7 +91,11 @@ class PairLinks {
   [[nodiscard]] std::optional<Instant> rival_heard_at(const PeerLink& caller,
                                                       const Hello& hello) const;
   void record_duplicate(bool is_duplicate);
+  void configure_relay() const;
+  [[nodiscard]] bool follows() const;
   void add_role_to(PairStatus& status) const;
+  // Sets PairStatus::relay if either node has failover.relay. The peer's status must be complete.
+  void add_relay_to(PairStatus& status) const;
 
   const NodeParts& node_;
   failover::PairController& controller_;
@@ -100,6 +108,7 @@ class PairLinks {
   std::unique_ptr<LogReceiver> receiver_;
   std::unique_ptr<LogSender> sender_;  // Null unless this node is the primary.
   std::unique_ptr<PeerConnector> connector_;
+  bool followed_ = false;  // The result of follows() at the last poll_relay().
 };
 
 }  // namespace tandemq

@@ -90,7 +90,7 @@ Result<void> PairService::start() {
                   node_.data.position.lsn,
                   node_.is_follower() ? "it becomes primary only when an operator promotes it"
                                       : "listening on " + node_.config().replication.listen);
-  relay_.start();
+  links_.start_relay();
   if (node_.data.restored) node_.log->error("failover: {}", waits_for());
   poll();
   schedule_poll();
@@ -142,7 +142,6 @@ void PairService::reload() {
   peer_status_.resend();
   bridge_probe_.schedule();
   links_.reload();
-  relay_.reload();
   sites_.reload();
   probes_.reload();
 }
@@ -186,7 +185,7 @@ void PairService::schedule_poll() {
 void PairService::poll() {
   if (vip_released_) return;
   if (!links_.leads()) listeners_.poll(node_.clock.now());
-  if (!links_.leads() && !callbacks_.is_stopping()) relay_.poll();
+  if (!links_.leads() && !callbacks_.is_stopping()) links_.poll_relay();
   // The next poll retries a failed write. The resync does not wait for it.
   if (node_.data.store->damage().found()) static_cast<void>(failover::record_damage(node_.file));
   links_.poll();
@@ -453,7 +452,6 @@ PairStatus PairService::status() const {
   status.replication.mode = kModes[static_cast<std::size_t>(config.replication.mode)];
   sites_.add_to(status, !node_.is_follower() && !links_.leads() && links_.has_link());
   links_.add_to(status);
-  relay_.add_to(status);
   status.unreachable_sites = bridge_probe_.errors();
   status.vip_address = config.failover.vip_address;
   status.vip_assigned = virtual_ip_->is_here();

@@ -31,7 +31,6 @@
 #include "pair/node_status.hpp"
 #include "pair/other_sites.hpp"
 #include "pair/pair_links.hpp"
-#include "pair/pair_relay.hpp"
 #include "pair/pair_requests.hpp"
 #include "pair/pair_switchover.hpp"
 #include "pair/peer_status_exchange.hpp"
@@ -179,7 +178,6 @@ class PairService {
   ForwardedCommands forwarded_;
   OtherSites sites_;
   PairLinks links_;
-  PairRelay relay_{node_, links_};
   NetworkProbes probes_;
   ListenerProbe listeners_;
   PortProbe ports_{node_};
