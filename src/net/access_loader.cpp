@@ -23,9 +23,7 @@ Result<std::string> load_decoy_key(const Config& config) {
   if (!config.replication.secret_file.empty()) return read_secret(config.replication.secret_file);
   const std::string path = config.data_dir + "/decoy.key";
   if (!std::filesystem::exists(path)) {
-    std::string key;
-    for (const std::uint8_t byte : Entropy().take()) key.push_back(static_cast<char>(byte));
-    if (const auto written = write_file(path, key); !written)
+    if (const auto written = write_file(path, Entropy().take_bytes(16)); !written)
       return tl::unexpected(written.error());
   }
   return read_file(path);

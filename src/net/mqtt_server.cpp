@@ -50,9 +50,8 @@ MqttServer::~MqttServer() {
 
 Result<void> MqttServer::start() {
   if (!config_.auth.http_url.empty()) {
-    const auto random = Entropy().take();
     auto made = HttpLogins::make(
-        config_.auth, std::string(random.begin(), random.end()),
+        config_.auth, Entropy().take_bytes(16),
         {[this](PasswordChecked checked) { parts_.runner.put_login_result(std::move(checked)); },
          [this] { return parts_.clock.now(); },
          [log = parts_.log](const std::string& text) {

@@ -1,6 +1,7 @@
 #include "pair/command_forwarder.hpp"
 
 #include "base/fmt.hpp"
+#include "base/text.hpp"
 
 #include <chrono>
 #include <string>
@@ -26,7 +27,7 @@ Result<Json> parse_page(const Result<PartedText>& parts) {
   if (!parts) return tl::unexpected(parts.error());
   if (parts->empty())
     return failure("The response is too large to forward: run it on the primary.");
-  Result<Json> page = parse_json(join_parts(*parts));
+  Result<Json> page = parse_json(join(*parts, ""));
   if (!page || !page->is_object()) return unknown_outcome("The primary's response is malformed.");
   if (page->contains("error")) return tl::unexpected(decode_error(*page));
   return page;

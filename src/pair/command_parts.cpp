@@ -14,12 +14,6 @@ PartedText split_into_parts(std::string_view text) {
   return parts;
 }
 
-std::string join_parts(const PartedText& parts) {
-  std::string text;
-  for (const std::string& part : parts) text += part;
-  return text;
-}
-
 void CommandParts::put(std::uint64_t number, PartedText message) {
   outgoing_.push_back({number, std::move(message)});
 }

@@ -22,7 +22,6 @@ namespace tandemq {
 using PartedText = std::deque<std::string>;
 // Splits `text` into parts of at most CommandPart::kBytesMax bytes. Returns at least one part.
 PartedText split_into_parts(std::string_view text);
-std::string join_parts(const PartedText& parts);
 
 class CommandParts {
  public:

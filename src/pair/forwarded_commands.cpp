@@ -1,5 +1,6 @@
 #include "pair/forwarded_commands.hpp"
 
+#include "base/text.hpp"
 #include "os/thread_name.hpp"
 
 #include <exception>
@@ -59,7 +60,7 @@ void ForwardedCommands::begin(std::uint64_t number, PartedText request) {
   run(number, jobs_[number] = std::make_shared<Job>(),
       [this, node = link->peer(),
        text = std::make_shared<PartedText>(std::move(request))](Job& job) {
-        Result<Json> page = handler_(join_parts(*text), node, job.source);
+        Result<Json> page = handler_(join(*text, ""), node, job.source);
         return page ? std::move(*page) : encode_error(page.error());
       });
 }

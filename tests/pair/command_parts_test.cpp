@@ -1,5 +1,7 @@
 #include "pair/command_parts.hpp"
 
+#include "base/text.hpp"
+
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,7 +25,7 @@ struct Ends {
       bytes += part.bytes.size();
       const std::uint64_t number = part.number;
       if (const auto message = receiver.receive(std::move(part)))
-        arrived.emplace_back(number, join_parts(*message));
+        arrived.emplace_back(number, join(*message, ""));
     }
     for (CommandPart& part : receiver.take_frames())
       CHECK_FALSE(sender.receive(std::move(part)).has_value());
