@@ -30,11 +30,8 @@ UpgradeResponse refuse_form(std::string_view reason) {
   return refuse("400 Bad Request", reason);
 }
 
-// The relevant parts of a request. `has_duplicate` is set if a field that must be unique repeats.
+// The relevant fields of a request. `has_duplicate` is set if a field that must be unique repeats.
 struct UpgradeRequest {
-  ByteView method;
-  ByteView target;
-  ByteView version;
   std::optional<ByteView> host, key, key_version, origin;
   bool upgrades = false;    // Whether Upgrade lists "websocket".
   bool is_upgrade = false;  // Whether Connection lists "Upgrade".
@@ -69,17 +66,6 @@ void parse_field(ByteView name, ByteView value, UpgradeRequest& request) {
     // Subprotocol names are case-sensitive.
     if (request.protocol.empty() && (word == "mqtt" || word == "mqttv3.1")) request.protocol = word;
   }
-}
-
-// Returns false if the request is malformed.
-bool read_request(ByteView text, UpgradeRequest& request) {
-  const auto head = split_request_head(text);
-  if (!head) return false;
-  request.method = head->method;
-  request.target = head->target;
-  request.version = head->version;
-  for (const auto& [name, value] : head->fields) parse_field(name, value, request);
-  return true;
 }
 
 bool is_allowed(ByteView origin, const std::vector<std::string>& origins) {
@@ -122,16 +108,18 @@ UpgradeResponse respond_to_upgrade(ByteView text, const ListenerWebSocket& rules
   for (std::size_t at = 0; (at = text.find('\n', at)) != ByteView::npos; ++at) ++lines;
   if (text.size() > kUpgradeSizeMax || lines > kUpgradeLinesMax + 1)
     return refuse_oversized_upgrade();
+  const auto head = split_request_head(text);
+  if (!head) return refuse_malformed_upgrade();
   UpgradeRequest request;
-  if (!read_request(text, request)) return refuse_malformed_upgrade();
-  if (request.version != "HTTP/1.1") return refuse_form("this port needs HTTP/1.1");
+  for (const auto& [name, value] : head->fields) parse_field(name, value, request);
+  if (head->version != "HTTP/1.1") return refuse_form("this port needs HTTP/1.1");
   if (request.has_duplicate) return refuse_form("a header field is repeated");
-  if (request.method != "GET")
+  if (head->method != "GET")
     return refuse("405 Method Not Allowed", "a WebSocket upgrade must use GET", "Allow: GET\r\n");
   if (request.has_body) return refuse_form("the request has a body");
   if (!request.host) return refuse_form("the Host header is missing");
-  if (!request.target.starts_with('/')) return refuse_form("the target is not a path");
-  const ByteView path = request.target.substr(0, request.target.find('?'));
+  if (!head->target.starts_with('/')) return refuse_form("the target is not a path");
+  const ByteView path = head->target.substr(0, head->target.find('?'));
   const bool is_default = rules.path.empty() && (path == "/" || path == "/mqtt");
   if (rules.path != "/*" && path != rules.path && !is_default)
     return refuse("404 Not Found", "MQTT over WebSocket is served under " +
