@@ -7,26 +7,12 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <optional>
 #include <utility>
 
 namespace tandemq {
 namespace {
-
-struct KindName {
-  std::string_view name;
-  RuleKind kind;
-};
-
-constexpr std::array<KindName, 5> kKindNames = {{
-    {"read", RuleKind::read},
-    {"write", RuleKind::write},
-    {"readwrite", RuleKind::read_write},
-    {"subscribe", RuleKind::subscribe},
-    {"deny", RuleKind::deny},
-}};
 
 struct RuleView {
   RuleKind kind = RuleKind::read_write;
@@ -36,10 +22,8 @@ struct RuleView {
 // Returns whether a '#' follows the filter after a blank, which is never valid in a filter.
 // `word` is the first word of the rule, and `rest` is the text after it.
 bool has_trailing_comment(std::string_view word, std::string_view rest) {
-  const bool is_kind = std::any_of(kKindNames.begin(), kKindNames.end(),
-                                   [&](const KindName& each) { return each.name == word; });
   // In "topic raed #", the kind is misspelt and '#' is the filter.
-  if (!is_kind && rest.size() > 1 && rest.starts_with('#')) return true;
+  if (!parse_rule_kind(word) && rest.size() > 1 && rest.starts_with('#')) return true;
   return rest.find(" #") != rest.npos || rest.find("\t#") != rest.npos;
 }
 
@@ -51,12 +35,11 @@ Result<RuleView> parse_rule(std::string_view text) {
   if (has_trailing_comment(word, rest))
     return failure("a comment cannot follow a rule; move it to a line of its own");
   if (!rest.empty()) {
-    const auto* found = std::find_if(kKindNames.begin(), kKindNames.end(),
-                                     [&](const KindName& each) { return each.name == word; });
-    if (found == kKindNames.end())
+    const auto kind = parse_rule_kind(word);
+    if (!kind)
       return failure("the kind is {}, but must be read, write, readwrite, subscribe or deny",
                      in_quotes(word));
-    rule = {found->kind, rest};
+    rule = {*kind, rest};
   }
   if (!is_valid_filter(rule.filter))
     return failure("this is not a topic filter of at most {} levels", TopicLimits{}.levels_max);
@@ -70,6 +53,15 @@ Verdict decide(std::uint32_t allow, std::uint32_t deny) {
 }
 
 }  // namespace
+
+std::optional<RuleKind> parse_rule_kind(std::string_view word) {
+  if (word == "read") return RuleKind::read;
+  if (word == "write") return RuleKind::write;
+  if (word == "readwrite") return RuleKind::read_write;
+  if (word == "subscribe") return RuleKind::subscribe;
+  if (word == "deny") return RuleKind::deny;
+  return std::nullopt;
+}
 
 // Reads the file in one pass, and assigns roles at the end, when all of them are known.
 class Acl::Parser {

@@ -120,4 +120,7 @@ class Acl {
   std::vector<std::uint32_t> line_starts_;  // The offset in text_ of each rule, by line number.
 };
 
+// Returns the kind that a word such as "readwrite" names, or nothing for any other word.
+std::optional<RuleKind> parse_rule_kind(std::string_view word);
+
 }  // namespace tandemq

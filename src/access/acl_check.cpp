@@ -13,17 +13,12 @@
 namespace tandemq {
 namespace {
 
-bool is_rule_kind(std::string_view word) {
-  return word == "read" || word == "write" || word == "readwrite" || word == "subscribe" ||
-         word == "deny";
-}
-
 // Returns a warning about the text after "topic" or "pattern", or "". `section` is the keyword of
 // the last user, role or group line.
 std::string rule_warning(bool is_pattern, std::string_view section, std::string_view rule) {
   std::string_view filter = rule;
   const std::string_view first = take_word(filter);
-  if (filter.empty() && is_rule_kind(first))
+  if (filter.empty() && parse_rule_kind(first))
     return fmt::format("the topic is missing, so this rule is about a topic named '{}'", first);
   if (filter.empty()) filter = first;
   if (is_shared(filter) || filter.starts_with(kQueuePrefix))
