@@ -16,7 +16,6 @@
 #include <cerrno>
 #include <cstring>
 #include <future>
-#include <thread>
 #include <utility>
 
 #include <asio/post.hpp>

@@ -2,7 +2,6 @@
 
 #include "base/fmt.hpp"
 #include "pair/pair_service.hpp"
-#include "pair/pair_status.hpp"
 
 namespace tandemq {
 namespace {
