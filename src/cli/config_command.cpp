@@ -249,7 +249,7 @@ void add_unapplied_edits(const AdminClient& client, std::vector<Finding>& findin
   for (const Json& row : *rows) {
     const std::string item = text_of(row, "item");
     const std::string state = text_of(row, "state");
-    if (!seen.insert(item).second) continue;
+    if (!seen.insert(item + state).second) continue;
     if (state == "unreadable")
       findings.push_back(
           {Finding::Severity::error, fmt::format("{}: {}", item, text_of(row, "change"))});

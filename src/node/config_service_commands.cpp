@@ -71,12 +71,13 @@ ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const Config
   if (history.newest() == nullptr) return {Json{{"note", kNoConfigVersion}}};
   ConfigRows rows;
   for (const LocalCopy& copy : reviewed) {
+    const std::string item(shown_item_name(copy.name));
     const auto add = [&](const std::string& text) {
-      rows.push_back({{"item", copy.name}, {"state", name_of(copy.state)}, {"change", text}});
+      rows.push_back({{"item", item}, {"state", name_of(copy.state)}, {"change", text}});
     };
     const auto add_diff = [&](const char* title, const ItemContent& from, const ItemContent& to) {
       const ItemDiff diff = diff_of(copy.name, from, to);
-      add(title + diff.summary.substr(copy.name.size() + 2));
+      add(title + diff.summary.substr(item.size() + 2));
       for (const std::string& line : diff.lines) add("  " + line);
     };
     if (!copy.error.empty()) add(copy.error);
@@ -189,7 +190,7 @@ void note_overridden_lines(const std::vector<ItemEdit>& edits, const LocalConfig
     if (copy.place.empty() || !is_setting(kind_of_item(copy.name))) continue;
     const auto edit = std::ranges::find(edits, copy.name, &ItemEdit::name);
     if (edit != edits.end() && hash_of(edit->content) != copy.hash)
-      notes.push_back(fmt::format("this overrides {} of node {} ({})", copy.name,
+      notes.push_back(fmt::format("this overrides {} of node {} ({})", shown_item_name(copy.name),
                                   local.config.node_id, copy.place));
   }
 }

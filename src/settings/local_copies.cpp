@@ -31,7 +31,7 @@ bool can_pull(const LocalCopy& copy, const ConfigHistory& history) {
 }
 
 std::string conflict_text(const LocalCopy& copy, const ConfigHistory& history) {
-  std::string text = copy.path.empty() ? copy.name : copy.path;
+  std::string text = copy.path.empty() ? std::string(shown_item_name(copy.name)) : copy.path;
   if (const ConfigVersion* const passed = history.last_with(copy.name, copy.hash)) {
     text += fmt::format(" was set to its content of version {}, which has been replaced since",
                         passed->number);
