@@ -67,8 +67,8 @@ Result<SettingEdit> edit_setting(const Config& active, const Config& own, std::s
   }
   if (const std::string_view item = item_of_setting(key); !item.empty() && values.empty())
     return SettingEdit{{ItemEdit{std::string(item), nullptr}}, {}};
-  if (std::string refusal = setting_refusal(own, *option); !refusal.empty())
-    return failure(std::move(refusal));
+  if (scope_of(*option) != "shared") return failure(setting_refusal(own, *option));
+  if (const std::string note = owner_note(own, key); !note.empty()) return failure(note);
   Config next = active;
   if (auto set = replace_values(next, *option, values); !set) return tl::unexpected(set.error());
   SettingEdit change{{}, new_warnings(active, next)};

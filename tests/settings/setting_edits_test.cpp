@@ -46,6 +46,9 @@ TEST_CASE("the log gets the old names, and a new list of rules keeps the usual p
   CHECK(logged("queue_full", {}) == "queue_full=;limits.queue_full=drop_oldest;");
   CHECK(logged("limits.queue_full", {"block"}) == "limits.queue_full=block;");
   CHECK(edited("limits.queue_full", {"block topic a"}).starts_with("refused"));
+  config.variable_keys.emplace_back("queue_full");  // The variable has only rules.
+  CHECK(edited("limits.queue_full", {"block"}, config) == "block");
+  CHECK(edited("queue_full", {"block topic a"}, config).starts_with("refused"));
 }
 
 TEST_CASE("a wrong key or value is refused with advice") {
