@@ -24,6 +24,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <string_view>
 #include <vector>
 
@@ -226,7 +227,11 @@ Result<std::vector<std::string>> use_user_directory(Arguments& arguments) {
   const bool uses_data = arguments.action == DaemonAction::run ||
                          arguments.action == DaemonAction::repair ||
                          arguments.action == DaemonAction::make_single;
-  if (!uses_data || arguments.config_path == kConfigFile) return added;
+  std::error_code ignored;
+  const bool is_installed =
+      arguments.config_path == kConfigFile ||
+      std::filesystem::equivalent(arguments.config_path, kConfigFile, ignored);
+  if (!uses_data || is_installed) return added;
   const std::string directory = user_state_directory();
   if (directory.empty()) return added;
   SettingList given = read_settings_file(arguments.config_path);
