@@ -195,22 +195,22 @@ void ConfigService::send_restrictions() {
 
 void ConfigService::follow() {
   is_following_ = true;
-  const auto job = [this](const View& view) -> Result<Lines> {
-    if (view.history.stamp() == view.in_force.stamp) return {};
-    auto lines =
+  const auto job = [this](const View& view) -> Result<Outcome> {
+    if (view.history.stamp() == view.in_force.stamp) return Outcome();
+    auto outcome =
         build_config(view.in_force.local, view.history, view.in_force)
             .and_then([&](BuiltConfig built) { return install(std::move(built), nullptr, false); });
-    if (const ConfigVersion* const version = view.history.newest(); lines && version != nullptr)
+    if (const ConfigVersion* const version = view.history.newest(); outcome && version != nullptr)
       parts_.log->info("configuration version {} is in effect: {}", version->number,
                        version->summary);
-    return lines;
+    return outcome;
   };
-  post<Lines>(job, [this](const Result<Lines>& lines) {
+  post<Outcome>(job, [this](const Result<Outcome>& outcome) {
     is_following_ = false;
-    if (lines) return review_later();
+    if (outcome) return review_later();
     retry_at_ = parts_.runner.clock().now() + kRebuildAfter;
     const std::string blocker =
-        "the newest configuration does not work here: " + lines.error().text;
+        "the newest configuration does not work here: " + outcome.error().text;
     if (std::exchange(blocker_, blocker) != blocker) parts_.log->error("{}", blocker);
   });
 }
@@ -402,9 +402,10 @@ Result<ConfigService::Outcome> ConfigService::commit(const View& view, ConfigPro
     outcome = std::move(*sent);
   }
   BuiltConfig built = std::move(proposal.built);
-  return install(std::move(built), &proposal, records).map([&](Lines lines) {
-    append_lines(lines, outcome.lines);
-    return Outcome{std::move(lines), outcome.version};
+  return install(std::move(built), &proposal, records).map([&](Outcome installed) {
+    append_lines(installed.lines, outcome.lines);
+    installed.version = outcome.version;
+    return installed;
   });
 }
 
@@ -435,14 +436,19 @@ Result<ConfigService::Outcome> ConfigService::send_to_primary(const std::vector<
         fmt::format("Only the primary changes {}. {}", edits.front().name, rows.error().text),
         rows.error().cause);
   if (rows->empty()) return failure("The primary's response is empty.");
-  return Outcome{outcome_lines(*rows), rows->back().value("version", std::uint64_t{0})};
+  // The other rows describe the edits, which this node knows itself.
+  const Json& last = rows->back();
+  Lines lines = last.value("revocations", Lines());
+  lines.push_back(text_of(last, "change"));
+  return Outcome{std::move(lines), last.value("version", std::uint64_t{0})};
 }
 
 // Swaps in `built`. With `records`, the new version enters the log in the same step, and the call
 // waits for both nodes' disks in every replication mode, because a revocation must survive a
 // failover.
-Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
-                                                    const ConfigProposal* proposal, bool records) {
+Result<ConfigService::Outcome> ConfigService::install(BuiltConfig built,
+                                                      const ConfigProposal* proposal,
+                                                      bool records) {
   // The old configuration returns through the reply, so that this thread frees it.
   using Swapped = std::pair<BuiltConfig, Lines>;
   const Reply<Swapped> reply;
@@ -489,7 +495,7 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
   return reply.wait(parts_.io, kFlushTimeout).map([&](Swapped old) {
     const Lines counts = logins.wait(parts_.io);
     old.second.insert(old.second.begin(), counts.begin(), counts.end());
-    return std::move(old.second);
+    return Outcome{std::move(old.second), 0, counts};
   });
 }
 

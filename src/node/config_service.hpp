@@ -95,6 +95,7 @@ class ConfigService {
   struct Outcome {
     Lines lines;
     std::uint64_t version = 0;
+    Lines revocations{};  // Those of `lines` that come from the LoginReview.
   };
   // One pass over the managed files.
   struct ManagedRound {
@@ -132,7 +133,7 @@ class ConfigService {
   Result<Outcome> commit(const View& view, ConfigProposal proposal);
   Result<void> record_block(const ConfigPut& block);
   Result<Outcome> send_to_primary(const std::vector<ItemEdit>& edits, const std::string& author);
-  Result<Lines> install(BuiltConfig built, const ConfigProposal* proposal, bool records);
+  Result<Outcome> install(BuiltConfig built, const ConfigProposal* proposal, bool records);
   Result<std::vector<LocalCopy>> review_files(const View& view, bool skips_large = false);
   void review_later();
 

@@ -259,7 +259,7 @@ Result<ConfigRows> ConfigService::execute(const View& view, const ConfigCall& ca
   return change(view, std::move(*edits), arguments);
 }
 
-// The last row has the number of the version in force.
+// The last row has the number of the version in force and, for a standby, the revoked logins.
 Result<ConfigRows> ConfigService::change(const View& view, ConfigEdits edits,
                                          const Json& arguments) {
   const std::string in_force = fmt::format("version {}", view.history.number());
@@ -310,6 +310,8 @@ Result<ConfigRows> ConfigService::change(const View& view, ConfigEdits edits,
   for (const Lines* const part : {&lines, &outcome.lines})
     for (const std::string& line : *part) rows.push_back({{"change", line}});
   rows.back().update({{"version", outcome.version}, {"changed", differs}});
+  if (!node_of_author(author).empty() && !outcome.revocations.empty())
+    rows.back()["revocations"] = outcome.revocations;
   return rows;
 }
 

@@ -26,16 +26,6 @@ LoginReview::LoginReview(const ConfigProposal* proposal) {
   keeps_passwords_ = removed_->empty() && proposal->changed_users.empty();
 }
 
-std::vector<std::string> outcome_lines(const std::vector<Json>& rows) {
-  std::vector<std::string> lines;
-  for (const Json& row : rows)
-    if (const std::string line = text_of(row, "change");
-        &row == &rows.back() || line.starts_with("clients with a revoked login") ||
-        line.starts_with("sessions of removed users"))
-      lines.push_back(line);
-  return lines;
-}
-
 void LoginReview::start(Primary& primary, Instant now, bool only_users) const {
   if (only_users && keeps_passwords_) return skip();
   Step step(primary.broker().context(), now, primary.effects());

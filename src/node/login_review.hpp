@@ -14,10 +14,6 @@
 
 namespace tandemq {
 
-// Returns the lines of a primary's response to a change that a standby cannot know itself: the
-// counts of the review, and the last line, which names the version.
-std::vector<std::string> outcome_lines(const std::vector<Json>& rows);
-
 class LoginReview {
  public:
   // `proposal` is null if this node only follows a version in the log.
