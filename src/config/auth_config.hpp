@@ -1,5 +1,5 @@
 // The auth.* settings, which say who may connect. Plain values, owned by a Config.
-// options/options_node.cpp describes each one.
+// options/option_table.cpp describes each one.
 #pragma once
 
 #include "base/time.hpp"

@@ -1,5 +1,5 @@
 // The failover.*, heartbeat.*, vip.* and witness.* settings, which decide which node is the
-// primary. Plain values, owned by a Config. options/options_pair.cpp describes each one.
+// primary. Plain values, owned by a Config. options/option_table.cpp describes each one.
 #pragma once
 
 #include "base/time.hpp"

@@ -1,6 +1,6 @@
 // The kubernetes.* settings, with which a node in a pod calls the Kubernetes API for
 // witness.kubernetes_lease and vip.kubernetes_service, and the checks of all these settings. Plain
-// values, owned by a Config; any thread. options/options_pair.cpp describes each one.
+// values, owned by a Config; any thread. options/option_table.cpp describes each one.
 #pragma once
 
 #include "config/finding.hpp"

@@ -1,5 +1,5 @@
 // The limits.* settings for clients, sessions and the node. A listener can override some of them
-// (listeners/listener_limits.hpp). Plain values, owned by a Config. options/options_limits.cpp
+// (listeners/listener_limits.hpp). Plain values, owned by a Config. options/option_table.cpp
 // describes each one.
 #pragma once
 

@@ -1,5 +1,5 @@
 // The mqtt.* settings, except mqtt.max_qos, which is in limits_config.hpp because a listener can
-// override it. Plain values, owned by a Config. options/options_limits.cpp describes each one.
+// override it. Plain values, owned by a Config. options/option_table.cpp describes each one.
 #pragma once
 
 #include "base/time.hpp"

@@ -1,5 +1,5 @@
 // The replication.* and follower.* settings for the links to other nodes. Plain values, owned by a
-// Config. options/options_pair.cpp describes each one.
+// Config. options/option_table.cpp describes each one.
 #pragma once
 
 #include "base/time.hpp"

@@ -1,5 +1,5 @@
 // The store.*, timeline.* and memory.* settings for the files and the caches. Plain values, owned
-// by a Config. options/options_node.cpp and options_limits.cpp describe each one.
+// by a Config. options/option_table.cpp describes each one.
 #pragma once
 
 #include <cstdint>

@@ -8,7 +8,6 @@
 #include "config/ack_rule.hpp"
 #include "config/expiry_rule.hpp"
 #include "config/listeners/listener_url.hpp"
-#include "config/options/options_rows.hpp"
 #include "config/queue_full_rule.hpp"
 #include "config/renames.hpp"
 #include "config/trust_rule.hpp"
@@ -227,16 +226,6 @@ std::string_view last_part(std::string_view key) {
 }
 
 }  // namespace
-
-std::span<const ConfigOption> config_options() {
-  static const std::vector<ConfigOption> all = [] {
-    std::vector<ConfigOption> rows;
-    for (const auto section : {node_options(), pair_options(), limit_options(), alert_options()})
-      rows.insert(rows.end(), section.begin(), section.end());
-    return rows;
-  }();
-  return all;
-}
 
 const ConfigOption* find_option(std::string_view key) {
   if (const Rename* const row = find_rename(NameKind::setting, key)) key = row->new_name;

@@ -1,8 +1,7 @@
 // The options directory holds the option table, which has one row for each configuration key.
 // Parsing, printing, reloading, the sample file and the manual page all work from this table, so a
-// new setting needs only a field and a row. The rows are in the files
-// options_*.cpp; the defaults are the initial values in Config. The table is constant and the
-// functions are pure; any thread.
+// new setting needs only a field and a row. The rows are in option_table.cpp; the defaults are
+// the initial values in Config. The table is constant and the functions are pure; any thread.
 #pragma once
 
 #include "base/result.hpp"
