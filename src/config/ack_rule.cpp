@@ -1,6 +1,5 @@
 #include "config/ack_rule.hpp"
 
-#include "base/fmt.hpp"
 #include "config/config.hpp"
 #include "config/renames.hpp"
 #include "config/rule_text.hpp"
@@ -31,28 +30,24 @@ Result<CommitLevel> parse_ack_level(std::string_view text) {
 }
 
 Result<AckRule> parse_ack_rule(std::string_view text) {
-  const auto refused = [text](const std::string& reason) {
-    return failure("'{}': {}", text, reason);
-  };
   const RuleText parts = split_rule(text);
   AckRule rule;
   if (parts.word != kImmediate) {
     const auto level = parse_ack_level(parts.word);
-    if (!level) return refused(level.error().text + ", or immediate");
+    if (!level) return failure("'{}': {}, or immediate", text, level.error().text);
     rule.level = *level;
   }
   rule.name = parts.name;
   if (parts.scope == "user") {
     rule.scope = AckRule::Scope::user;
-    if (rule.name.empty()) return refused("expected a user name after 'user'");
+    if (rule.name.empty()) return failure("'{}': expected a user name after 'user'", text);
     return rule;
   }
   if (parts.scope != "topic")
-    return refused("expected 'topic FILTER' or 'user NAME' after the level");
+    return failure("'{}': expected 'topic FILTER' or 'user NAME' after the level", text);
   if (!is_rule_filter(rule.name))
-    return refused(
-        fmt::format("'{}' is not a topic filter{}", rule.name,
-                    rule.name.empty() ? "; for every topic set it on the listener" : ""));
+    return failure("'{}': '{}' is not a topic filter{}", text, rule.name,
+                   rule.name.empty() ? "; for every topic set it on the listener" : "");
   return rule;
 }
 

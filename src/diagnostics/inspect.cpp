@@ -1,7 +1,7 @@
 #include "diagnostics/inspect.hpp"
 
 #include "base/fmt.hpp"
-#include "config/queue_full_rule.hpp"
+#include "config/rule_text.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "tests/broker/lab.hpp"
 
-#include "config/trust_rule.hpp"
+#include "config/rule_text.hpp"
 #include "mqtt/decode.hpp"
 #include "mqtt/encode.hpp"
 #include "recovery/recover.hpp"

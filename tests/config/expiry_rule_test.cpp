@@ -1,4 +1,4 @@
-#include "config/expiry_rule.hpp"
+#include "config/rule_text.hpp"
 
 #include <doctest/doctest.h>
 

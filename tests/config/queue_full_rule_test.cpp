@@ -1,4 +1,4 @@
-#include "config/queue_full_rule.hpp"
+#include "config/rule_text.hpp"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "config/trust_rule.hpp"
+#include "config/rule_text.hpp"
 
 #include <utility>
 #include <vector>

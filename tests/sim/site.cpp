@@ -1,7 +1,7 @@
 #include "tests/sim/site.hpp"
 
 #include "base/ensure.hpp"
-#include "config/trust_rule.hpp"
+#include "config/rule_text.hpp"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 #include "admin/handlers/reports.hpp"
 
 #include "base/fmt.hpp"
-#include "config/queue_full_rule.hpp"
+#include "config/rule_text.hpp"
 #include "core/clock.hpp"
 
 #include <string>

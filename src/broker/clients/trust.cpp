@@ -2,7 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
-#include "config/trust_rule.hpp"
+#include "config/rule_text.hpp"
 #include "topic/name.hpp"
 
 namespace tandemq {

@@ -3,7 +3,7 @@
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "broker/context.hpp"
-#include "config/queue_full_rule.hpp"
+#include "config/rule_text.hpp"
 
 #include <algorithm>
 #include <string_view>

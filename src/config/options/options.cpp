@@ -6,11 +6,9 @@
 #include "base/units.hpp"
 #include "base/utf8.hpp"
 #include "config/ack_rule.hpp"
-#include "config/expiry_rule.hpp"
 #include "config/listeners/listener_url.hpp"
-#include "config/queue_full_rule.hpp"
 #include "config/renames.hpp"
-#include "config/trust_rule.hpp"
+#include "config/rule_text.hpp"
 
 #include <algorithm>
 #include <array>

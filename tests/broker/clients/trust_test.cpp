@@ -1,6 +1,6 @@
 #include "broker/clients/trust.hpp"
 
-#include "config/trust_rule.hpp"
+#include "config/rule_text.hpp"
 #include "mqtt/via.hpp"
 #include "tests/broker/lab.hpp"
 
