@@ -11,6 +11,7 @@
 #include "config/nodes/pair_nodes.hpp"
 #include "config/options/options.hpp"
 #include "config/rule_text.hpp"
+#include "config/service_url.hpp"
 #include "config/sync_policy.hpp"
 #include "config/witness_address.hpp"
 
@@ -28,6 +29,14 @@ constexpr std::size_t kUnixPathSizeMax = 107;
 constexpr std::size_t kClusterIdSizeMax = 255;  // The nodes send its length as one byte.
 // The prefix must leave room for the dropped message's own topic.
 constexpr std::size_t kDeadLetterTopicSizeMax = 1'024;
+
+constexpr std::size_t kObjectNameMax = 253;
+constexpr std::size_t kLabelValueMax = 63;  // Also the limit for the name of a Service.
+
+bool is_object_name(const std::string& name, std::size_t size_max) {
+  return name.size() <= size_max && is_alphanumeric_or("-.", name) && to_lower(name) == name &&
+         trim(name, "-.") == name;
+}
 
 class Checker {
  public:
@@ -47,17 +56,15 @@ class Checker {
     check_failover();
     check_gateways();
     check_heartbeat();
-    check_kubernetes(config_, findings_);
+    check_kubernetes();
     check_witness_settings(config_, findings_);
     check_alerts(config_.alert, findings_);
     return std::move(findings_);
   }
 
  private:
-  void error(std::string text) { findings_.push_back({Finding::Severity::error, std::move(text)}); }
-  void warning(std::string text) {
-    findings_.push_back({Finding::Severity::warning, std::move(text)});
-  }
+  void error(std::string text) { add_error(findings_, std::move(text)); }
+  void warning(std::string text) { add_warning(findings_, std::move(text)); }
 
   void check_names() {
     if (config_.data_dir.empty()) error("data.dir is empty: set a directory");
@@ -352,6 +359,36 @@ class Checker {
           failover.heartbeat_peer));
     if (!is_in_pair(config_))
       error("heartbeat.peer is set and replication.peer is not: there is no other node");
+  }
+
+  void check_kubernetes() {
+    const auto check_name = [&](std::string_view key, const std::string& name,
+                                std::size_t size_max) {
+      if (is_object_name(name, size_max)) return;
+      error(
+          fmt::format("{} = '{}': expected the name of a Kubernetes object, without its namespace: "
+                      "up to {} lower-case letters, digits, '-' or '.'",
+                      key, name, size_max));
+    };
+    const std::string& lease = config_.witness.kubernetes_lease;
+    const std::string& service = config_.failover.vip_kubernetes_service;
+    check_name("witness.kubernetes_lease", lease, kObjectNameMax);
+    check_name("vip.kubernetes_service", service, kLabelValueMax);
+    check_name("kubernetes.pod", config_.kubernetes.pod, kLabelValueMax);
+    if (!lease.empty() && !config_.witness.etcd.empty())
+      error(
+          "witness.etcd and witness.kubernetes_lease are set: a pair has one witness. Remove one");
+    if (!service.empty() && !has_witness(config_))
+      error(
+          "vip.kubernetes_service is set and there is no witness: in Kubernetes, a refused "
+          "connection does not prove that the other node is dead. Set witness.kubernetes_lease");
+    if (!service.empty() && !is_in_pair(config_))
+      warning(
+          "vip.kubernetes_service is not used without replication.nodes or "
+          "replication.peer: give the Service of a single node a selector");
+    if (config_.kubernetes.api.empty()) return;
+    if (const auto url = parse_kubernetes_url(config_.kubernetes.api); !url)
+      error(url.error().text);
   }
 
   void check_both_set(std::string_view group, const std::string& local, const std::string& peer) {

@@ -64,9 +64,8 @@ void apply_own_node(LoadedConfig& loaded, const StoredNodeId& stored_id) {
   for (const InterfaceAddress& one : interfaces.value_or(std::vector<InterfaceAddress>()))
     if (one.address) names.addresses.push_back(*one.address);
   if (const auto applied = apply_pair_nodes(config.replication, names); !applied)
-    loaded.findings.push_back(
-        {Finding::Severity::error,
-         applied.error().text + (interfaces ? "" : "; " + interfaces.error().text)});
+    add_error(loaded.findings,
+              applied.error().text + (interfaces ? "" : "; " + interfaces.error().text));
   const auto heartbeat = parse_host_port(config.failover.heartbeat_listen);
   const auto link = parse_host_port(config.replication.listen);
   if (!heartbeat || !link || !config.failover.heartbeat_peer.empty()) return;
@@ -74,11 +73,10 @@ void apply_own_node(LoadedConfig& loaded, const StoredNodeId& stored_id) {
     config.failover.heartbeat_peer = config.replication.peer;
     return;
   }
-  loaded.findings.push_back(
-      {Finding::Severity::error,
-       fmt::format("heartbeat.listen is set and heartbeat.peer is not: set both, or give "
-                   "heartbeat.listen the port of replication, {}",
-                   link->port)});
+  add_error(loaded.findings,
+            fmt::format("heartbeat.listen is set and heartbeat.peer is not: set both, or give "
+                        "heartbeat.listen the port of replication, {}",
+                        link->port));
 }
 
 LoadedConfig load_config(const std::string& path, const SettingList& command_line,
@@ -101,29 +99,17 @@ void check_private(const std::string& key, const std::string& path,
   const perms others =
       std::filesystem::status(path, error).permissions() & (perms::group_read | perms::others_read);
   if (error || others == perms::none) return;
-  findings.push_back(
-      {Finding::Severity::warning,
-       fmt::format("{}users other than its owner may read '{}'; chmod 600 it", key, path)});
-}
-
-void check_secret(const std::string& path, std::vector<Finding>& findings) {
-  if (path.empty()) return;
-  const std::string key = "replication.secret_file: ";
-  if (const auto secret = read_secret(path); !secret) {
-    findings.push_back({Finding::Severity::error, key + secret.error().text});
-    return;
-  }
-  check_private(key, path, findings);
+  add_warning(findings,
+              fmt::format("{}users other than its owner may read '{}'; chmod 600 it", key, path));
 }
 
 void check_listeners(const Config& config, std::vector<Finding>& findings) {
   for (const ListenerConfig& listener : tls_listeners(config)) {
     const auto made = make_listener_context(listener);
-    if (!made) findings.push_back({Finding::Severity::error, made.error().text});
+    if (!made) add_error(findings, made.error().text);
     if (!made) continue;
-    if (!made->warning.empty()) findings.push_back({Finding::Severity::warning, made->warning});
-    for (const std::string& note : made->notes)
-      findings.push_back({Finding::Severity::warning, note});
+    if (!made->warning.empty()) add_warning(findings, made->warning);
+    for (const std::string& note : made->notes) add_warning(findings, note);
     if (!listener.tls->psk.empty())
       check_private(fmt::format("listener = '{}': psk: ", listener.url), listener.tls->psk,
                     findings);
@@ -135,13 +121,13 @@ void check_listeners(const Config& config, std::vector<Finding>& findings) {
 std::vector<Finding> check_files(const Config& config) {
   const ActingAs daemon_user(owner_of(config.data_dir));
   std::vector<Finding> findings;
-  const auto add_error = [&](std::string_view key, const std::string& reason) {
-    findings.push_back({Finding::Severity::error, fmt::format("{}: {}", key, reason)});
+  const auto refuse = [&](std::string_view key, const std::string& reason) {
+    add_error(findings, fmt::format("{}: {}", key, reason));
   };
   const auto check_readable = [&](std::string_view key, const std::string& path) {
     if (path.empty()) return;
     const auto text = read_service_file(path);
-    if (!text) add_error(key, text.error().text);
+    if (!text) refuse(key, text.error().text);
   };
   check_readable("auth.password_file", config.auth.password_file);
   check_readable("auth.acl_file", config.auth.acl_file);
@@ -162,17 +148,22 @@ std::vector<Finding> check_files(const Config& config) {
   check_readable("replication.tls.cert", replication.tls_cert);
   check_readable("replication.tls.key", replication.tls_key);
   check_readable("replication.tls.ca", replication.tls_ca);
-  check_secret(replication.secret_file, findings);
+  if (const std::string& path = replication.secret_file; !path.empty()) {
+    if (const auto secret = read_secret(path); !secret)
+      refuse("replication.secret_file", secret.error().text);
+    else
+      check_private("replication.secret_file: ", path, findings);
+  }
   if (const std::string& path = config.follower.key_file; !path.empty()) {
     if (const auto keys = read_follower_keys(path); !keys)
-      add_error("follower.key_file", keys.error().text);
+      refuse("follower.key_file", keys.error().text);
     check_private("follower.key_file: ", path, findings);
   }
   check_listeners(config, findings);
   std::error_code error;
   const auto status = std::filesystem::status(config.data_dir, error);
   if (std::filesystem::exists(status) && !std::filesystem::is_directory(status))
-    add_error("data.dir", fmt::format("'{}' is not a directory", config.data_dir));
+    refuse("data.dir", fmt::format("'{}' is not a directory", config.data_dir));
   name_variables(findings, config);
   return findings;
 }

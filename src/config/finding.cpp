@@ -4,8 +4,17 @@
 #include "config/options/secret_values.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace tandemq {
+
+void add_error(std::vector<Finding>& findings, std::string text) {
+  findings.push_back({Finding::Severity::error, std::move(text)});
+}
+
+void add_warning(std::vector<Finding>& findings, std::string text) {
+  findings.push_back({Finding::Severity::warning, std::move(text)});
+}
 
 bool any_error(const std::vector<Finding>& findings) {
   return std::ranges::count(findings, Finding::Severity::error, &Finding::severity) > 0;

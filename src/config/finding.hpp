@@ -15,6 +15,8 @@ struct Finding {
   std::string text;  // The complete message: the place, the problem, and the allowed values.
 };
 
+void add_error(std::vector<Finding>& findings, std::string text);
+void add_warning(std::vector<Finding>& findings, std::string text);
 bool any_error(const std::vector<Finding>& findings);
 // Returns one line per finding, which begins with "error: " or "warning: ". Hides the password
 // of a quoted URL, because reports reach the log and the list of problems.

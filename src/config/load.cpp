@@ -40,7 +40,7 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
   for (const Setting& written : list.settings) {
     if (const std::string warning = old_name_warning(written); !warning.empty()) {
       loaded.old_names.push_back(fmt::format("{}: {}", written.place, warning));
-      loaded.findings.push_back({Finding::Severity::warning, loaded.old_names.back()});
+      add_warning(loaded.findings, loaded.old_names.back());
     }
     const Setting setting = with_new_names(written);
     const std::string item = with_old_names(setting).key;  // One of merged_keys().
@@ -50,9 +50,8 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
     const auto [last, is_first] = places.try_emplace(item, setting.place);
     // A later file overrides an earlier one, but setting a key twice in one file is an error.
     if (!is_first && !is_list && source_of(last->second) == source_of(setting.place)) {
-      loaded.findings.push_back(
-          {Finding::Severity::error,
-           fmt::format("{}: {} was set before, at {}", setting.place, setting.key, last->second)});
+      add_error(loaded.findings, fmt::format("{}: {} was set before, at {}", setting.place,
+                                             setting.key, last->second));
       continue;
     }
     last->second = loaded.config.places[item] = setting.place;
@@ -67,8 +66,7 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
     if (is_ambiguous_zero(*option, setting.value)) loaded.config.zero_keys.push_back(setting.key);
     const auto done = set_value(loaded.config, *option, setting.value);
     if (!done) {
-      loaded.findings.push_back(
-          {Finding::Severity::error, fmt::format("{}: {}", setting.place, done.error().text)});
+      add_error(loaded.findings, fmt::format("{}: {}", setting.place, done.error().text));
     } else if (loaded.config.listeners.size() > files.size() && setting.key == "listener") {
       files.push_back(source_of(written.place));
       drop_replaced(loaded.config.listeners, files);

@@ -25,21 +25,20 @@ Result<WitnessAddress> parse_witness_address(const std::string& text) {
 }
 
 void check_witness_settings(const Config& config, std::vector<Finding>& findings) {
-  const auto error = [&](std::string text) {
-    findings.push_back({Finding::Severity::error, std::move(text)});
-  };
   const WitnessConfig& witness = config.witness;
   if (!witness.address.empty()) {
     if (const auto parsed = parse_witness_address(witness.address); !parsed)
-      error(parsed.error().text);
+      add_error(findings, parsed.error().text);
     if (!witness.etcd.empty() || !witness.kubernetes_lease.empty())
-      error("witness.address and another witness are set: a pair has one witness. Remove one");
+      add_error(findings,
+                "witness.address and another witness are set: a pair has one witness. Remove one");
   }
   if (witness.listen.empty()) return;
   if (const auto parsed = parse_host_port(witness.listen); !parsed)
-    error("witness.listen = " + parsed.error().text);
+    add_error(findings, "witness.listen = " + parsed.error().text);
   if (is_in_pair(config))
-    error("witness.listen is set on a node of a pair: a witness needs a third machine");
+    add_error(findings,
+              "witness.listen is set on a node of a pair: a witness needs a third machine");
 }
 
 }  // namespace tandemq

@@ -93,15 +93,12 @@ std::string help_text() {
 // commands at startup.
 void check_parts(const Config& config, std::vector<Finding>& findings) {
   const auto check = [&](const std::string& key, const auto& parsed) {
-    if (!parsed) findings.push_back({Finding::Severity::error, key + parsed.error().text});
+    if (!parsed) add_error(findings, key + parsed.error().text);
   };
   const auto check_file = [&](const std::string& key, const std::string& path, auto parse) {
     if (path.empty()) return;
     if (const auto text = read_text_file(path))
       check(fmt::format("{} = {}: ", key, path), parse(*text));
-  };
-  const auto check_command = [&](const std::string& key, const std::string& text) {
-    if (!text.empty()) check(key + ": ", parse_command(text));
   };
   check_file("auth.password_file", config.auth.password_file, PasswordFile::parse);
   check_file("auth.acl_file", config.auth.acl_file, Acl::parse);
@@ -118,12 +115,12 @@ void check_parts(const Config& config, std::vector<Finding>& findings) {
     // These are only warnings, because the bridge keeps running if it is stored already.
     for (const BridgeSettings& bridge : bridges.value_or(std::vector<BridgeSettings>()))
       if (const auto checked = check_new_bridge(bridge); !checked)
-        findings.push_back({Finding::Severity::warning, "bridge.file: " + checked.error().text});
+        add_warning(findings, "bridge.file: " + checked.error().text);
   }
   if (!config.auth.http_url.empty()) check("", parse_http_login_url(config.auth.http_url));
   for (const std::string& url : config.witness.etcd) check("", parse_etcd_url(url));
-  check_command("failover.fence_command", config.failover.fence_command);
-  check_command("vip.command", config.failover.vip_command);
+  check("", parse_command("failover.fence_command", config.failover.fence_command));
+  check("", parse_command("vip.command", config.failover.vip_command));
 }
 
 ActionOutput check_everything(const Arguments& arguments) {
@@ -135,12 +132,12 @@ ActionOutput check_everything(const Arguments& arguments) {
   const ActingAs daemon_user(owner_of(loaded.config.data_dir));
   const bool has_users = !first_users_sources(loaded.config, arguments.users).empty();
   if (const auto fits = check_membership(loaded.config); !fits && !any_error(loaded.findings))
-    loaded.findings.push_back({Finding::Severity::error, fits.error().text});
+    add_error(loaded.findings, fits.error().text);
   if (!any_error(loaded.findings))
     for (const Finding& one : config_warnings(loaded.config, has_users))
       loaded.findings.push_back(one);
   if (const auto users = read_first_users(loaded.config, arguments.users); !users)
-    loaded.findings.push_back({Finding::Severity::error, users.error().text});
+    add_error(loaded.findings, users.error().text);
   const std::vector<Finding> of_files = check_files(loaded.config);
   loaded.findings.insert(loaded.findings.end(), of_files.begin(), of_files.end());
   check_parts(loaded.config, loaded.findings);
@@ -161,9 +158,9 @@ ActionOutput make_single(const Arguments& arguments) {
 }
 
 void apply_switch(const Setting& used, Arguments& arguments) {
-  const auto add_error = [&](const std::string& text) {
-    arguments.command_line.findings.push_back(
-        {Finding::Severity::error, fmt::format("{}: --{}{}", used.place, used.key, text)});
+  const auto refuse = [&](const std::string& text) {
+    add_error(arguments.command_line.findings,
+              fmt::format("{}: --{}{}", used.place, used.key, text));
   };
   if (used.key == kVerboseSwitch) {
     arguments.verbose = true;
@@ -172,12 +169,11 @@ void apply_switch(const Setting& used, Arguments& arguments) {
   const auto row =
       std::ranges::find_if(kSwitches, [&](const Switch& each) { return each.name == used.key; });
   if (row == kSwitches.end()) {  // --config
-    if (used.value.empty() || !arguments.config_path.empty())
-      add_error(" must name exactly one file");
+    if (used.value.empty() || !arguments.config_path.empty()) refuse(" must name exactly one file");
     arguments.config_path = used.value;
     return;
   }
-  if (arguments.action != DaemonAction::run) add_error(" cannot be combined with another action");
+  if (arguments.action != DaemonAction::run) refuse(" cannot be combined with another action");
   arguments.action = row->action;
 }
 
@@ -198,9 +194,9 @@ Result<Arguments> parse_arguments(int argc, const char* const* argv) {
   std::vector<Finding>& findings = arguments.command_line.findings;
   for (const Setting& used : arguments.command_line.switches_used) apply_switch(used, arguments);
   if (arguments.verbose && arguments.action != DaemonAction::version)
-    findings.push_back({Finding::Severity::error,
-                        "command line: --verbose needs --version; for a more detailed log, use "
-                        "--log.level=debug"});
+    add_error(findings,
+              "command line: --verbose needs --version; for a more detailed log, use "
+              "--log.level=debug");
   // --check-config reports these errors later, together with those of the file.
   if (!any_error(findings) || arguments.action == DaemonAction::check_config) return arguments;
   const auto is_mosquitto = [](const std::string& word) {

@@ -44,9 +44,8 @@ LoadedConfig load_daemon_config(const Arguments& arguments, const StoredNodeId& 
     return std::ranges::count(later, one.text, &Finding::text) > 0;
   });
   const auto note_unused = [&](std::string_view source, std::string_view key) {
-    findings.push_back(
-        {Finding::Severity::warning,
-         fmt::format("{} is not used, because the users come from {}", source, key)});
+    add_warning(findings,
+                fmt::format("{} is not used, because the users come from {}", source, key));
   };
   const bool has_file = !config.auth.password_file.empty();
   if (has_file && !config.users_file.empty())

@@ -60,8 +60,7 @@ std::vector<Finding> check_managed(const Config& config) {
     } else {
       continue;
     }
-    findings.push_back(
-        {Finding::Severity::error, fmt::format("config.managed lists '{}', but {}", name, reason)});
+    add_error(findings, fmt::format("config.managed lists '{}', but {}", name, reason));
   }
   return findings;
 }

@@ -24,31 +24,32 @@ bool is_mail_address(std::string_view text) {
          is_alphanumeric_or(".-", text.substr(at + 1));
 }
 
-void add_mail_errors(const AlertConfig& config, std::vector<std::string>& errors) {
+void add_mail_errors(const AlertConfig& config, std::vector<Finding>& findings) {
   constexpr std::string_view kExpected = "expected a mail address such as mq@example.com";
   const std::vector<std::string> recipients = recipients_of(config);
   if (!config.from.empty() && !is_mail_address(config.from))
-    errors.push_back(fmt::format("alert.from = '{}': {}", config.from, kExpected));
+    add_error(findings, fmt::format("alert.from = '{}': {}", config.from, kExpected));
   if (const auto wrong = std::ranges::find_if_not(recipients, is_mail_address);
       wrong != recipients.end())
-    errors.push_back(fmt::format("alert.to has '{}': {}", *wrong, kExpected));
+    add_error(findings, fmt::format("alert.to has '{}': {}", *wrong, kExpected));
   if (recipients.size() > kRecipientsMax)
-    errors.push_back(
-        fmt::format("alert.to has {} addresses: expected at most {}; use a mailing list",
-                    recipients.size(), kRecipientsMax));
+    add_error(findings,
+              fmt::format("alert.to has {} addresses: expected at most {}; use a mailing list",
+                          recipients.size(), kRecipientsMax));
   if (config.smtp_password == kHiddenValue)
-    errors.emplace_back("alert.smtp_password has the text that stands for it: set the password");
+    add_error(findings, "alert.smtp_password has the text that stands for it: set the password");
   if (config.smtp.empty()) return;
   const auto server = parse_smtp_url(config.smtp);
   if (!server) {
-    errors.emplace_back(
-        "alert.smtp: expected smtp://HOST:PORT or smtps://HOST:PORT; a login belongs in "
-        "alert.smtp_user and alert.smtp_password");
+    add_error(findings,
+              "alert.smtp: expected smtp://HOST:PORT or smtps://HOST:PORT; a login belongs in "
+              "alert.smtp_user and alert.smtp_password");
   } else if (config.from.empty() || recipients.empty()) {
-    errors.emplace_back("alert.smtp needs alert.from and alert.to: set them too");
+    add_error(findings, "alert.smtp needs alert.from and alert.to: set them too");
   } else if (!config.smtp_user.empty() && !requires_tls(config, *server) &&
              !is_loopback(server->address.host)) {
-    errors.emplace_back(
+    add_error(
+        findings,
         "alert.smtp_tls = 'off' would send the password unencrypted: set it to auto, or clear "
         "alert.smtp_user");
   }
@@ -81,14 +82,14 @@ bool requires_tls(const AlertConfig& config, const UrlServer& mail_server) {
 }
 
 void check_alerts(const AlertConfig& config, std::vector<Finding>& findings) {
-  std::vector<std::string> errors;
   for (const auto& [key, url] : {std::pair("alert.webhook", &config.webhook),
                                  std::pair("alert.heartbeat_url", &config.heartbeat_url)})
     if (!url->empty() && !parse_web_url(*url))
-      errors.push_back(fmt::format(
-          "{}: expected a URL such as https://HOST/PATH, in ASCII and without spaces", key));
-  add_mail_errors(config, errors);
-  for (std::string& text : errors) findings.push_back({Finding::Severity::error, std::move(text)});
+      add_error(
+          findings,
+          fmt::format("{}: expected a URL such as https://HOST/PATH, in ASCII and without spaces",
+                      key));
+  add_mail_errors(config, findings);
 }
 
 }  // namespace tandemq
