@@ -1,5 +1,5 @@
 // BackupWatch: reports a scheduled backup that has failed or was missed. It reads the file of
-// recovery/backup_status on the thread of the DiskGuard. Owned by ProblemLog; core thread.
+// recovery/backup_status on the thread of the DiskGuard. Owned by Node; core thread.
 #pragma once
 
 #include "base/json.hpp"

@@ -696,8 +696,8 @@ Result<std::string> ConfigService::commit_managed(const View& view,
       view.leads ? commit(view, std::move(*proposal)) : send_to_primary(edits, author);
   if (!outcome && is_refusal(outcome.error())) return tl::unexpected(outcome.error());
   if (!outcome) return outcome.error().text;
-  for (const Lines* const part : {&changes, &outcome->lines})
-    round.lines.insert(round.lines.end(), part->begin(), part->end());
+  append_lines(round.lines, changes);
+  append_lines(round.lines, outcome->lines);
   return "";
 }
 

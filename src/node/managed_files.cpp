@@ -1,6 +1,5 @@
 #include "node/managed_files.hpp"
 
-#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/text_files.hpp"
 #include "node/first_users.hpp"

@@ -50,14 +50,9 @@ std::unique_ptr<Archiver> make_archiver(const std::string& directory, const Data
 
 // `secret_file` holds the pair's shared secret, and is empty without a peer.
 LoginMemory make_login_memory(const std::string& secret_file) {
-  std::string salt;
-  for (Entropy entropy; salt.size() < LoginMemory::kSaltSize;) {
-    const auto random = entropy.take();
-    salt.append(random.begin(), random.end());
-  }
   // A file that cannot be read stops the start elsewhere.
   std::string secret = secret_file.empty() ? "" : read_secret(secret_file).value_or("");
-  return LoginMemory(std::move(secret), std::move(salt));
+  return LoginMemory(std::move(secret), Entropy().take_bytes(LoginMemory::kSaltSize));
 }
 
 }  // namespace
@@ -233,9 +228,8 @@ void Node::run_periodic_checks() {
   scrubber_.poll(clock_.now());
   if (!disk_guard_.is_late()) disk_guard_.run([store = data_.on_disk] { store->check_files(); });
   expiries_.poll(disk_guard_, *data_.state, clock_.now());
-  problem_log_.backups().poll(disk_guard_, config_.data_dir, clock_.wall());
-  if (pair_)
-    pair_->peer_status().set_report(Report::Kind::backups, problem_log_.backups().report());
+  backups_.poll(disk_guard_, config_.data_dir, clock_.wall());
+  if (pair_) pair_->peer_status().set_report(Report::Kind::backups, backups_.report());
   if (pair_) pair_->peer_status().set_report(Report::Kind::crash, crash_.report());
   const auto as_primary = [this, resident_bytes](Primary& primary, Instant now) {
     check_as_primary(primary, resident_bytes, now);
@@ -360,7 +354,7 @@ void Node::note_storage(Problems& problems, Instant now) const {
   if (const std::string roster = outages_.problem(); !roster.empty())
     append_item(unwritten, roster, " ");
   note(ProblemKind::timeline_failed, has_disk_problem ? "" : unwritten);
-  note(ProblemKind::no_backup, problem_log_.backups().problem());
+  note(ProblemKind::no_backup, backups_.problem());
 }
 
 // ---------------------------------------------------------------- signals, reload, stop

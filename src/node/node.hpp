@@ -27,6 +27,7 @@
 #include "net/mqtt_server.hpp"
 #include "net/relay/relay.hpp"
 #include "net/tls/certificates.hpp"
+#include "node/backup_watch.hpp"
 #include "node/config_service.hpp"
 #include "node/crash_record.hpp"
 #include "node/expiry_watch.hpp"
@@ -197,6 +198,7 @@ class Node {
   Scrubber scrubber_;
   ProblemLog problem_log_;
   ProblemHistory& problem_history_;
+  BackupWatch backups_;
   MachineWatch machine_watch_{config_};
   ExpiryWatch expiries_{config_};
   ProviderKeys provider_keys_{settings_, data_.state->config(), *log_};

@@ -4,7 +4,6 @@
 #include "base/fmt.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
-#include "config/sync_policy.hpp"
 #include "journal/config_entries.hpp"
 #include "net/bridge_session.hpp"
 #include "node/login_review.hpp"

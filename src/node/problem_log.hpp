@@ -7,7 +7,6 @@
 #include "core/commit_timings.hpp"
 #include "diagnostics/problem_watch.hpp"
 #include "net/net_stats.hpp"
-#include "node/backup_watch.hpp"
 #include "pair/node_status.hpp"
 
 #include <cstdint>
@@ -27,9 +26,6 @@ class ProblemLog {
   void poll(BrokerContext& context, const CommitTimings& timings, Instant now);
   // Records the problem that the standby does not get or stay in sync. Call it before each poll().
   void watch_standby(Problems& problems, const PairStatus& pair, Instant now);
-  // Returns the backup check, which Node polls in either role.
-  BackupWatch& backups() { return backups_; }
-  [[nodiscard]] const BackupWatch& backups() const { return backups_; }
 
  private:
   void check_commit_times(BrokerContext& context, const CommitTimings& timings, Instant now);
@@ -39,7 +35,6 @@ class ProblemLog {
   const Write warn_;
   const Write inform_;
   ProblemWatch watch_;
-  BackupWatch backups_;
   struct Sums {
     std::uint64_t commits = 0;
     std::uint64_t commit_ns = 0;

@@ -1,6 +1,5 @@
 #include "config/options/secret_values.hpp"
 
-#include "base/text.hpp"
 #include "config/url.hpp"
 
 #include <algorithm>
