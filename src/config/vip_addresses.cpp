@@ -25,9 +25,7 @@ std::string without_prefix(const std::string& address) {
 
 bool lists_vip(const std::string& vip_address, const std::string& address) {
   const auto wanted = parse_ip_address(without_prefix(address));
-  return wanted && std::ranges::any_of(vip_addresses(vip_address), [&](const std::string& one) {
-           return parse_ip_address(without_prefix(one)) == wanted;
-         });
+  return wanted && std::ranges::count(parse_vip_addresses(vip_address), *wanted) > 0;
 }
 
 std::string wildcard_for(const std::string& address) {

@@ -44,14 +44,10 @@ constexpr std::array<ExpiryTexts, 6> kExpiryTexts = {{
      "Replace it with the renewed CA certificate, or remove it if it is not in use"},
 }};
 
-Instant instant_of_asn1(const ASN1_TIME* time, Instant otherwise) {
-  std::tm fields{};
-  if (time == nullptr || ASN1_TIME_to_tm(time, &fields) != 1) return otherwise;
-  return Instant{} + Seconds(::timegm(&fields));
-}
-
 Lifetime lifetime_between(const ASN1_TIME* from, const ASN1_TIME* until) {
-  return {instant_of_asn1(from, {}), instant_of_asn1(until, Instant::never())};
+  // A missing end saturates to Instant::never().
+  return {Instant{} + Seconds(unix_time_of(from, 0)),
+          Instant{} + Seconds(unix_time_of(until, INT64_MAX))};
 }
 
 // Collects the items of one file. Of those with the same name and key, the last to end counts.

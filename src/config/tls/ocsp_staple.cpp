@@ -42,12 +42,6 @@ OCSP_SINGLERESP* find_single_response(OCSP_BASICRESP* basic, const X509* certifi
   return nullptr;
 }
 
-std::int64_t unix_time_of(const ASN1_GENERALIZEDTIME* time, std::int64_t fallback) {
-  std::tm parts{};
-  if (time == nullptr || ASN1_TIME_to_tm(time, &parts) != 1) return fallback;
-  return ::timegm(&parts);
-}
-
 }  // namespace
 
 Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate) {

@@ -182,10 +182,14 @@ std::string certificate_date_error(const X509* certificate) {
   return {};
 }
 
+std::int64_t unix_time_of(const ASN1_TIME* time, std::int64_t fallback) {
+  std::tm parts{};
+  if (time == nullptr || ASN1_TIME_to_tm(time, &parts) != 1) return fallback;
+  return ::timegm(&parts);
+}
+
 std::int64_t expiry_s(const X509* certificate) {
-  std::tm time{};
-  if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &time) != 1) return 0;
-  return ::timegm(&time);
+  return unix_time_of(X509_get0_notAfter(certificate), 0);
 }
 
 Seconds validity_of(const X509* certificate) {

@@ -55,6 +55,8 @@ std::string one_line_name(const X509_NAME* name);
 // Returns why the certificate is not valid now, such as "has expired (Jan 1 00:00:00 2026 GMT)", or
 // an empty text if it is.
 std::string certificate_date_error(const X509* certificate);
+// Returns the time in seconds since 1970, or `fallback` if it is null or cannot be read.
+std::int64_t unix_time_of(const ASN1_TIME* time, std::int64_t fallback);
 // Returns the certificate's expiry as Unix time, or 0 if it cannot be read.
 std::int64_t expiry_s(const X509* certificate);
 // Returns the certificate's total lifetime, or 0 if it cannot be read.
