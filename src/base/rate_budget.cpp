@@ -1,7 +1,5 @@
 #include "base/rate_budget.hpp"
 
-#include <algorithm>
-
 namespace tandemq {
 
 void RateBudget::set_rate(std::uint64_t per_second) {

@@ -4,8 +4,6 @@
 #include "config/config.hpp"
 #include "config/host_port.hpp"
 
-#include <utility>
-
 namespace tandemq {
 
 bool is_pair_name(std::string_view name) {

@@ -9,7 +9,6 @@
 #include "settings/managed_items.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace tandemq {
 namespace {

@@ -3,7 +3,6 @@
 #include "base/c_ptr.hpp"
 
 #include <array>
-#include <ctime>
 #include <limits>
 
 #include <openssl/err.h>
