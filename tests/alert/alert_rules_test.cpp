@@ -281,6 +281,12 @@ TEST_CASE("one flapping device is no alert, but alert.min_clients of them are") 
   CHECK(node.run(10min).empty());
 }
 
+TEST_CASE("one identity provider that fails is an alert") {
+  Watched node(Standing::leads);
+  node.faults.emplace_back(ProblemKind::token_keys, "provider");
+  CHECK(node.run(10min) == Lines{"problem token_keys provider"});
+}
+
 TEST_CASE("a storm gives one bounded message a minute, and does not delay a failover") {
   Watched node(Standing::leads);
   node.config.delay = 0s;

@@ -236,7 +236,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::shared_client_id, "shared_client_id", 3, 1min, 5min, kOfDevice | kHidesConnections,
      "Two devices use this client id: {address} and {other}. Each disconnects the other one.",
      "Give one of them a different client id."},
-    {Kind::token_keys, "token_keys", 1, 30s, 30s, kOfDevice,
+    {Kind::token_keys, "token_keys", 1, 30s, 30s, kNoTrait,
      "Token keys cannot be fetched: {detail}. Tokens with a known key still log in.",
      "Check the identity provider, auth.jwt_issuer, auth.jwt_keys_url and auth.http_ca."},
     {Kind::login_throttled, "login_throttled", 1, 1min, 5min, kOfDevice,
