@@ -298,7 +298,7 @@ Term PairController::new_term() const {
 Result<Term> PairController::begin_term() {
   const Term term = new_term();
   acknowledged_ = std::min(acknowledged_, get_view_().end.lsn);
-  if (auto written = record_lead(file_, term); !written) return tl::unexpected(written.error());
+  TRY(written, record_lead(file_, term));
   return term;
 }
 

@@ -20,8 +20,7 @@ Result<std::vector<std::string>> load_follower_keys(const Config& config) {
 }
 
 Result<std::string> follower_key_text(const Config& config) {
-  const auto keys = load_follower_keys(config);
-  if (!keys) return tl::unexpected(keys.error());
+  const TRY(keys, load_follower_keys(config));
   std::string text;
   for (const std::string& key : *keys) text += encode_base64(key) + "\n";
   return text;

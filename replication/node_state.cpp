@@ -73,7 +73,7 @@ std::string encode(const NodeState& state) {
 }
 
 Result<NodeState> decode_node_state(ByteView bytes) {
-  if (auto intact = check_seal(bytes); !intact) return tl::unexpected(intact.error());
+  TRY(intact, check_seal(bytes));
   const ByteView sealed = bytes.substr(0, bytes.size() - kChecksumSize);
   const auto format = static_cast<std::uint8_t>(sealed[kFileMagic.size()]);
   if (format != kFormat) return failure("its format is {}, of another version of tandemqd", format);
@@ -134,8 +134,7 @@ std::uint64_t term_number_of(const std::string& node) {
 }
 
 Result<std::string> boot_id() {
-  auto text = read_text_file(kBootIdFile);
-  if (!text) return tl::unexpected(text.error());
+  TRY(text, read_text_file(kBootIdFile));
   text->resize(std::min(text->find('\n'), text->size()));
   if (text->empty()) return failure(std::string(kBootIdFile) + " is empty");
   return std::move(*text);

@@ -87,8 +87,7 @@ struct PeerListener::ListenSockets : std::enable_shared_from_this<ListenSockets>
 };
 
 Result<void> PeerListener::ListenSockets::open(const std::string& address, bool may_be_absent) {
-  const Result<HostPort> parsed = parse_host_port(address);
-  if (!parsed) return tl::unexpected(parsed.error());
+  const TRY(parsed, parse_host_port(address));
   asio::error_code error;
   const auto found =
       tcp::resolver(io).resolve(parsed->host, std::to_string(parsed->port),

@@ -141,8 +141,7 @@ Result<std::vector<Frame>> Protocol9::read(ByteView bytes) {
   } else if (kind == kFindings9) {
     add(Report::Kind::machine, reader.varint_bytes());
   } else {
-    auto frame = read_frame(bytes);
-    if (!frame) return tl::unexpected(frame.error());
+    TRY(frame, read_frame(bytes));
     frames.push_back(std::move(*frame));
     return frames;
   }

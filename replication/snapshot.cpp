@@ -40,7 +40,7 @@ SnapshotSource::SnapshotSource(std::uint64_t snapshot, std::unique_ptr<TableSnap
 Result<SnapshotSource> SnapshotSource::open(std::uint64_t snapshot,
                                             std::unique_ptr<TableSnapshot> view) {
   SnapshotSource source(snapshot, std::move(view));
-  if (const Result<void> read = source.read_meta(); !read) return tl::unexpected(read.error());
+  TRY(read, source.read_meta());
   return source;
 }
 

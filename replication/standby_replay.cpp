@@ -38,8 +38,7 @@ Result<void> StandbyReplay::apply(const SliceIsOver& slice_is_over) {
   constexpr std::size_t kPageMutations = 1'024;
   const Lsn lsn = end_.lsn + 1;
   if (!reader_) {
-    auto opened = RecordReader::open(received_.records[next_], end_);
-    if (!opened) return tl::unexpected(opened.error());
+    TRY(opened, RecordReader::open(received_.records[next_], end_));
     if (const Term term = opened->head().position.term; term < end_.term || leader_ < term)
       return failure("record {} has an impossible term", lsn);
     reader_.emplace(std::move(*opened));

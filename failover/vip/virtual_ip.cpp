@@ -33,8 +33,7 @@ VirtualIp::VirtualIp(asio::io_context& io, VipConfig config,
                [this](VipVerb verb, const CommandExit& end) { on_command_exit(verb, end); }) {}
 
 Result<void> VirtualIp::open() {
-  auto files = Vip::open(config_);
-  if (!files) return tl::unexpected(std::move(files.error()));
+  TRY(files, Vip::open(config_));
   files_.emplace(std::move(*files));
   keepalived_due_at_ = callbacks_.now() + kAddressTimeout;
   bid_.begin(files_->was_held(), callbacks_.now());

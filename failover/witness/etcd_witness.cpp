@@ -147,14 +147,12 @@ Result<std::unique_ptr<Witness>> make_etcd_witness(asio::io_context& io,
   if (config.urls.empty()) return failure("witness.etcd: at least one URL is needed");
   std::vector<ServiceUrl> urls;
   for (const std::string& text : config.urls) {
-    auto url = parse_etcd_url(text);
-    if (!url) return tl::unexpected(url.error());
+    TRY(url, parse_etcd_url(text));
     urls.push_back(std::move(*url));
   }
   std::shared_ptr<asio::ssl::context> tls;
   if (std::any_of(urls.begin(), urls.end(), [](const ServiceUrl& url) { return url.tls; })) {
-    auto made = make_client_context({"witness.etcd_", config.ca, config.cert, config.key});
-    if (!made) return tl::unexpected(made.error());
+    TRY(made, make_client_context({"witness.etcd_", config.ca, config.cert, config.key}));
     tls = std::move(*made);
   }
   std::vector<HttpClient> endpoints;

@@ -14,8 +14,7 @@ Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config
                                               PairSecrets secrets, Milliseconds timeout) {
   const WitnessConfig& witness = config.witness;
   if (!witness.address.empty()) {
-    auto address = parse_witness_address(witness.address);
-    if (!address) return tl::unexpected(address.error());
+    TRY(address, parse_witness_address(witness.address));
     if (!secrets) {
       auto read = read_secrets(config.replication.secret_file);
       if (!read) return failure("replication.secret_file: " + read.error().text);
@@ -24,8 +23,7 @@ Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config
     return make_link_witness(io, std::move(*address), std::move(secrets), timeout);
   }
   if (!witness.kubernetes_lease.empty()) {
-    const auto access = kubernetes_access_of(config.kubernetes);
-    if (!access) return tl::unexpected(access.error());
+    const TRY(access, kubernetes_access_of(config.kubernetes));
     return make_kubernetes_witness(io, *access, witness.kubernetes_lease, timeout);
   }
   if (witness.etcd.empty()) return std::unique_ptr<Witness>();

@@ -65,8 +65,7 @@ Result<WitnessResponse> WitnessStore::execute(const std::string& pair,
     stored->kind = WitnessResponse::Kind::conflict;
     return stored;
   }
-  const auto record = record_after(request, stored->record);
-  if (!record) return tl::unexpected(record.error());
+  const TRY(record, record_after(request, stored->record));
   const std::uint64_t revision = entropy_.take_number() / 2 + 1;  // Neither 0 nor kNoRevision.
   const std::string rest = fmt::format("{} {}", format_hex(revision), *record);
   const std::string bytes = fmt::format("{} {}", format_hex(checksum(rest)), rest);

@@ -144,8 +144,7 @@ class Acl::Parser {
     if (is("role") || is("group")) return begin_shared(is("role"), rest);
     if (is("member")) return add_member(rest);
     if (is("roles")) return add_roles(rest, number);
-    const auto rule = parse_rule(rest);
-    if (!rule) return tl::unexpected(rule.error());
+    const TRY(rule, parse_rule(rest));
     const bool shared = section_ == Section::role || section_ == Section::group;
     if (is("topic"))
       rules().add_topic(rule->filter, rule->kind, number);

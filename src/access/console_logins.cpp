@@ -92,8 +92,7 @@ ConsoleLogins::Outcome<ConsoleLogins::Session> ConsoleLogins::log_in(std::string
                                                                      const Rules& rules,
                                                                      Instant wall,
                                                                      Instant informed_since) {
-  auto pass = read(code, ConsolePass::Kind::code, address, rules, wall);
-  if (!pass) return tl::unexpected(pass.error());
+  TRY(pass, read(code, ConsolePass::Kind::code, address, rules, wall));
   if (issued_.erase(pass->number) == 0 && pass->made_at_ms < informed_since.ms)
     return tl::unexpected(Refusal::maybe_used);
   use(pass->number, wall);

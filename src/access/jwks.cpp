@@ -76,8 +76,7 @@ Result<void> add_jwk(const StrictJson& jwk, JwtKeys& keys, KeyValidation validat
   if (!algorithm || !may_verify(jwk, *algorithm)) return {};
   if (jwk.contains("kid") && text_member(jwk, "kid") == nullptr)
     return failure("its kid is not a string");
-  auto key = key_of(jwk, *algorithm, validation);
-  if (!key) return tl::unexpected(std::move(key.error()));
+  TRY(key, key_of(jwk, *algorithm, validation));
   const std::string* id = text_member(jwk, "kid");
   keys.push_back({id == nullptr ? std::string() : *id, std::move(*key)});
   return {};
@@ -141,8 +140,7 @@ Result<JwtKeys> parse_jwt_keys(std::string_view text) {
 }
 
 Result<PublishedKeys> parse_published_keys(std::string_view text, KeyValidation validation) {
-  const auto set = parse_strict_object(text);
-  if (!set) return tl::unexpected(set.error());
+  const TRY(set, parse_strict_object(text));
   const auto list = set->find("keys");
   if (list == set->end() || !list->is_array()) return failure("it has no array of keys");
   PublishedKeys published;

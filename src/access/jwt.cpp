@@ -170,13 +170,10 @@ Result<JwtClaims> verify_jwt(std::string_view token, const JwtKeys& keys, const 
   // The payload is not trusted, or even parsed, until the signature has been verified.
   const auto signer = check_signature(*parts, *header, keys);
   if (!signer) return unverified_token(signer.error());
-  const auto claims = parse_part(parts->payload, "payload");
-  if (!claims) return tl::unexpected(claims.error());
-  const auto expires_at = check_times(*claims, policy, now);
-  if (!expires_at) return tl::unexpected(expires_at.error());
-  if (const auto good = check_parties(*claims, policy); !good) return tl::unexpected(good.error());
-  auto user = user_of(*claims, policy.user_claim);
-  if (!user) return tl::unexpected(std::move(user.error()));
+  const TRY(claims, parse_part(parts->payload, "payload"));
+  const TRY(expires_at, check_times(*claims, policy, now));
+  TRY(good, check_parties(*claims, policy));
+  TRY(user, user_of(*claims, policy.user_claim));
   JwtClaims known{std::move(*user), *expires_at, {}, *signer};
   if (!policy.roles_claim.empty()) {
     auto names = claimed_roles(*claims, policy.roles_claim);

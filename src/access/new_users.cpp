@@ -65,8 +65,7 @@ Result<GeneratedUsers> generate_users(const std::vector<std::string>& users,
   GeneratedUsers generated;
   for (const std::string& user : users) {
     const std::string& password = generated.passwords.emplace_back(encode_hex(random()));
-    auto line = make_sha512_entry(user, password, new_salt(random));
-    if (!line) return tl::unexpected(std::move(line.error()));
+    TRY(line, make_sha512_entry(user, password, new_salt(random)));
     if (!generated.lines.emplace(user, std::move(*line)).second)
       return failure("The user {} is named twice; nothing is changed.", tandemq::in_quotes(user));
   }

@@ -63,12 +63,9 @@ Result<PasswordEntry> parse_argon2id(std::string_view user,
   if (fields.size() != 5 || fields[1] != kArgon2Version)
     return failure(
         "an Argon2id hash must have the form $argon2id$v=19$m=KIB,t=PASSES,p=LANES$SALT$HASH");
-  const auto cost = parse_argon2_cost(fields[2]);
-  if (!cost) return tl::unexpected(cost.error());
-  auto salt = parse_bytes(padded(fields[3]), "salt", kArgon2SaltMin, kPasswordSaltSizeMax);
-  if (!salt) return tl::unexpected(salt.error());
-  auto hash = parse_bytes(padded(fields[4]), "hash", kArgon2HashMin, kArgon2HashMax);
-  if (!hash) return tl::unexpected(hash.error());
+  const TRY(cost, parse_argon2_cost(fields[2]));
+  TRY(salt, parse_bytes(padded(fields[3]), "salt", kArgon2SaltMin, kPasswordSaltSizeMax));
+  TRY(hash, parse_bytes(padded(fields[4]), "hash", kArgon2HashMin, kArgon2HashMax));
   PasswordEntry entry;
   entry.user = user;
   entry.kind = PasswordKind::argon2id;
@@ -106,10 +103,8 @@ Result<PasswordEntry> parse_go_auth(std::string_view user,
                                     const std::vector<std::string_view>& fields) {
   if (fields.size() != 5 || (fields[1] != "sha256" && fields[1] != "sha512"))
     return failure("the hash must have the form PBKDF2$sha512$ITERATIONS$SALT$HASH, or use sha256");
-  const auto iterations = parse_iterations(fields[2], 1);
-  if (!iterations) return tl::unexpected(iterations.error());
-  const auto hash = parse_bytes(fields[4], "hash", 16, kSha512Size);
-  if (!hash) return tl::unexpected(hash.error());
+  const TRY(iterations, parse_iterations(fields[2], 1));
+  const TRY(hash, parse_bytes(fields[4], "hash", 16, kSha512Size));
   const auto kind =
       fields[1] == "sha256" ? PasswordKind::go_auth_sha256 : PasswordKind::go_auth_sha512;
   const std::string salt = decode_base64(fields[3]).value_or(std::string(fields[3]));
@@ -159,19 +154,15 @@ Result<PasswordEntry> parse_hash(std::string_view user, std::string_view text) {
   entry.user = user;
   entry.kind = head->kind;
   if (salt_at == 2) {
-    const auto iterations = parse_iterations(fields[1], head->iterations_min);
-    if (!iterations) return tl::unexpected(iterations.error());
+    const TRY(iterations, parse_iterations(fields[1], head->iterations_min));
     entry.iterations = *iterations;
   }
-  auto salt = parse_bytes(fields[salt_at], "salt", 1, kPasswordSaltSizeMax);
-  if (!salt) return tl::unexpected(salt.error());
+  TRY(salt, parse_bytes(fields[salt_at], "salt", 1, kPasswordSaltSizeMax));
   entry.salt = *std::move(salt);
-  auto hash = parse_bytes(fields[salt_at + 1], "hash", head->hash_size, head->hash_size);
-  if (!hash) return tl::unexpected(hash.error());
+  TRY(hash, parse_bytes(fields[salt_at + 1], "hash", head->hash_size, head->hash_size));
   entry.hash = *std::move(hash);
   if (!head->has_server_key) return entry;
-  auto server_key = parse_bytes(fields[salt_at + 2], "server key", kSha256Size, kSha256Size);
-  if (!server_key) return tl::unexpected(server_key.error());
+  TRY(server_key, parse_bytes(fields[salt_at + 2], "server key", kSha256Size, kSha256Size));
   entry.server_key = *std::move(server_key);
   return entry;
 }
@@ -254,8 +245,7 @@ PasswordFile::Shard& PasswordFile::own_shard(std::string_view user) {
 }
 
 Result<void> PasswordFile::add(std::string_view line) {
-  auto entry = parse_line(line);
-  if (!entry) return tl::unexpected(std::move(entry.error()));
+  TRY(entry, parse_line(line));
   ++work_.users;
   work_.pbkdf2_iterations += entry->iterations;
   work_.argon2_kib += argon2_kib_of(*entry);
@@ -358,8 +348,7 @@ std::optional<bool> verify(const PasswordEntry& entry, std::string_view password
 
 Result<std::string> make_argon2id_entry(std::string_view user, std::string_view password,
                                         std::string_view salt) {
-  if (auto checked = check_new(user, salt, kArgon2SaltMin); !checked)
-    return tl::unexpected(checked.error());
+  TRY(checked, check_new(user, salt, kArgon2SaltMin));
   const Argon2Cost cost;
   const std::string hash = argon2id(password, salt, cost, kArgon2HashSize);
   if (hash.empty()) return failure("There is not enough memory to hash the password.");
@@ -369,14 +358,14 @@ Result<std::string> make_argon2id_entry(std::string_view user, std::string_view 
 
 Result<std::string> make_sha512_entry(std::string_view user, std::string_view password,
                                       std::string_view salt) {
-  if (auto checked = check_new(user, salt, 1); !checked) return tl::unexpected(checked.error());
+  TRY(checked, check_new(user, salt, 1));
   return fmt::format("{}:$6${}${}", user, encode_base64(salt),
                      encode_base64(sha512(std::string(password).append(salt))));
 }
 
 Result<std::string> make_scram_entry(std::string_view user, std::string_view password,
                                      std::string_view salt, std::uint32_t iterations) {
-  if (auto checked = check_new(user, salt, 1); !checked) return tl::unexpected(checked.error());
+  TRY(checked, check_new(user, salt, 1));
   if (iterations < kScramIterationsMin || iterations > kPasswordIterationsMax)
     return failure("The iteration count is {}, but must be {} to {}.", iterations,
                    kScramIterationsMin, kPasswordIterationsMax);

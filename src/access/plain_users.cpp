@@ -99,8 +99,7 @@ Result<std::optional<std::string>> UserHasher::hash(const PlainUsers& users,
     if (!hashed_.contains(user)) {
       if (hashes_max-- == 0) return std::nullopt;
       const std::string salt = hmac_sha256(seed_, user).substr(0, kDerivedSaltSize);
-      auto line = make_argon2id_entry(user, password, salt);
-      if (!line) return tl::unexpected(std::move(line.error()));
+      TRY(line, make_argon2id_entry(user, password, salt));
       hashed_[user] = {password, std::move(*line)};
     }
     text += hashed_[user].line + "\n";

@@ -132,9 +132,8 @@ Result<std::string> compile_topic_rules(const StrictJson& login) {
     TopicRule rule;
     if (acl->is_object() && !narrow_rule(rule, "action", StrictJson(member.key())))
       return failure("{} is not pub, sub or all", in_quotes(member.key()));
-    const auto added = acl->is_object() ? add_rule_topics(rules, rule, member.value())
-                                        : add_listed_rule(rules, member.value());
-    if (!added) return tl::unexpected(added.error());
+    TRY(added, acl->is_object() ? add_rule_topics(rules, rule, member.value())
+                                : add_listed_rule(rules, member.value()));
   }
   const bool only_denies = !rules.empty() && std::ranges::none_of(rules, &TopicRule::allows);
   const auto unlisted = only_denies ? NoMatch::file_or_allowed : NoMatch::file_or_denied;

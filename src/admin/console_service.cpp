@@ -247,7 +247,7 @@ Result<Json> ConsoleService::execute(const Json& arguments) {
   if (!logins_) return failure("There is no web console: admin.http is not set.");
   const Instant wall = clock_.wall();
   if (arguments.value("end_sessions", false)) {
-    if (auto ended = end_sessions(wall); !ended) return tl::unexpected(ended.error());
+    TRY(ended, end_sessions(wall));
     changed_();
     return Json{{"ended", "all sessions of the web console"}};
   }

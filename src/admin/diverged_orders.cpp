@@ -57,8 +57,7 @@ class TailReplay {
     if (auto opened = reader_.open(path_, all == note_.progress.end() ? 0 : all->second); !opened)
       return opened;
     while (!reader_.at_end()) {
-      const Result<std::string> page = read_page(*state);
-      if (!page) return tl::unexpected(page.error());
+      const TRY(page, read_page(*state));
       if (page->empty()) break;
       Json arguments = Json::object();
       put_payload(arguments, "payload", *page);
@@ -201,8 +200,7 @@ Result<Json> execute_diverged_order(const DivergedData& data, const Json& order,
     // The names hold numbers, so their order is not that of time.
     std::ranges::sort(paths, {}, [](const std::string& path) { return read_note(path).first_at; });
   } else {
-    const Result<std::string> path = diverged_path(directory, name);
-    if (!path) return tl::unexpected(path.error());
+    const TRY(path, diverged_path(directory, name));
     paths.push_back(*path);
   }
   if (verb == "dismiss") {
@@ -245,8 +243,7 @@ Json diverged_problems(const DivergedData& data) {
 }
 
 Result<Json> diverged_list_rows(const std::string& directory, const std::string& node) {
-  const auto tails = list_diverged(directory);
-  if (!tails) return tl::unexpected(tails.error());
+  const TRY(tails, list_diverged(directory));
   Json rows = Json::array();
   for (const DivergedTail& tail : *tails) {
     const NoteStatus status = read_note(directory + "/" + tail.name).status;

@@ -132,8 +132,7 @@ Result<Json> execute_forwarded(const CommandHandlers& handlers, std::string_view
   Result<Json> arguments = parse_json(request.substr(head_size));
   if (!head || !head->is_object() || !arguments) return failure("The request is malformed.");
   name_caller(*head, call);
-  const auto command = find_forwarded(call);
-  if (!command) return tl::unexpected(command.error());
+  const TRY(command, find_forwarded(call));
   if (call.command == "clients list" && arguments->contains("top"))
     arguments->emplace("sort", "queued");
   rename_argument(*arguments, "top", "limit");
@@ -141,8 +140,7 @@ Result<Json> execute_forwarded(const CommandHandlers& handlers, std::string_view
     call.error = kInvalidForAudit;
     return tl::unexpected(checked.error());
   }
-  if (const auto allowed = restrict_arguments(**command, call, *arguments); !allowed)
-    return tl::unexpected(allowed.error());
+  TRY(allowed, restrict_arguments(**command, call, *arguments));
   call.arguments = arguments_for_audit(**command, *arguments);
   const auto failed = [&](const Error& error) {
     call.error = error_for_audit(**command, *arguments, error.text);
@@ -175,8 +173,7 @@ CommandForwarding forwarding_through(CommandForwarder& forwarder) {
 Result<std::vector<Json>> forward_for_all_rows(CommandForwarder& forwarder,
                                                std::string_view command, const Json& arguments,
                                                const AdminCall& caller) {
-  const Result<RowSource> source = forward_for_rows(forwarder, command, arguments, caller);
-  if (!source) return tl::unexpected(source.error());
+  const TRY(source, forward_for_rows(forwarder, command, arguments, caller));
   std::vector<Json> rows;
   for (bool more = true; more;) more = (*source)(rows);
   if (!rows.empty() && rows.back().contains("error")) return failure(text_of(rows.back(), "error"));

@@ -56,3 +56,14 @@ tl::unexpected<Error> failure(fmt::format_string<const First&, const Rest&...> t
 }
 
 }  // namespace tandemq
+
+// Declares `name` as the Result of an expression, which is evaluated once. If the Result holds an
+// error, returns that error from the enclosing function. Any other tl::expected works too.
+//
+//   const TRY(text, read_file(path));  // As with `auto`, the `const` is optional.
+//   return parse(*text);
+//
+// TRY is a declaration, so an `if` or a loop needs braces around it.
+#define TRY(name, ...)     \
+  auto name = __VA_ARGS__; \
+  if (!name) return tl::unexpected(std::move(name.error()))

@@ -68,21 +68,18 @@ Result<BridgeFiles> read_bridge_files(const BridgeSettings& settings,
   BridgeFiles files;
   if (!settings.password.empty()) files.password = settings.password;
   if (!settings.password_file.empty()) {
-    auto password = read_bridge_password("password_file", settings.password_file);
-    if (!password) return tl::unexpected(std::move(password.error()));
+    TRY(password, read_bridge_password("password_file", settings.password_file));
     files.password = std::move(*password);
   }
   files.server = {address.host, address.port, nullptr, address.websocket_path};
   if (!address.proxy_host.empty())
     files.server.proxy = HostPort{address.proxy_host, address.proxy_port};
   if (!address.proxy_user.empty()) {
-    auto password = read_bridge_password("proxy_password_file", address.proxy_password_file);
-    if (!password) return tl::unexpected(std::move(password.error()));
+    TRY(password, read_bridge_password("proxy_password_file", address.proxy_password_file));
     files.server.proxy_login = fmt::format("{}:{}", address.proxy_user, *password);
   }
   if (!address.tls) return files;
-  auto context = make_client_context(tls_files_of(settings, address));
-  if (!context) return tl::unexpected(std::move(context.error()));
+  TRY(context, make_client_context(tls_files_of(settings, address)));
   files.server.tls = std::move(*context);
   files.server.server_name = address.server_name;
   if (!address.server_name.empty()) accept_address_as_name(*files.server.tls);

@@ -141,8 +141,7 @@ Result<void> parse_address_parameters(BridgeAddress& address, std::string_view q
           "the parameter {} is not known: expected proxy, proxy_user or proxy_password_file, or "
           "with mqtts:// and wss:// also ca, cert, key, alpn or server_name",
           quote(key));
-    auto value = decode_url_value(one.substr(std::min(equals + 1, one.size())));
-    if (!value) return tl::unexpected(std::move(value.error()));
+    TRY(value, decode_url_value(one.substr(std::min(equals + 1, one.size()))));
     if (value->empty()) return failure("the parameter {} is empty", quote(key));
     *to = std::move(*value);
     if (to != &proxy) continue;
@@ -190,9 +189,7 @@ Result<BridgeAddress> parse_address(std::string_view text) {
   address.tls = server->tls;
   address.host = server->address.host;
   address.port = server->address.port;
-  if (auto applied = parse_address_parameters(address, url.query.substr(url.query.empty() ? 0 : 1));
-      !applied)
-    return tl::unexpected(std::move(applied.error()));
+  TRY(applied, parse_address_parameters(address, url.query.substr(url.query.empty() ? 0 : 1)));
   return address;
 }
 
@@ -248,8 +245,7 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
     return tl::unexpected(std::move(applied.error()));
   if (words.size() > 3) topic.local_prefix = words[3];
   if (words.size() > 4) topic.remote_prefix = words[4];
-  if (auto extracted = extract_share(topic); !extracted)
-    return tl::unexpected(std::move(extracted.error()));
+  TRY(extracted, extract_share(topic));
   for (const std::string& prefix : {topic.local_prefix, topic.remote_prefix}) {
     const std::string whole = prefix + topic.filter;
     const bool is_prefix = prefix.find_first_of("+#") == std::string::npos && is_mqtt_utf8(prefix);
@@ -261,14 +257,12 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
 
 Result<void> set_key(BridgeSettings& bridge, std::string_view key, std::string_view value) {
   if (key == "address") {
-    auto address = parse_address(value);
-    if (!address) return tl::unexpected(std::move(address.error()));
+    TRY(address, parse_address(value));
     bridge.addresses.push_back(std::move(*address));
     return {};
   }
   if (key == "topic") {
-    auto topic = parse_topic(value);
-    if (!topic) return tl::unexpected(std::move(topic.error()));
+    TRY(topic, parse_topic(value));
     bridge.topics.push_back(std::move(*topic));
     return {};
   }

@@ -194,8 +194,7 @@ std::string with_bridge(std::string_view file, std::string_view name, std::strin
 Result<std::string> with_stored_secrets(std::string_view text, const std::string& path,
                                         const std::string& cluster,
                                         const std::vector<BridgeSettings>& stored) {
-  const auto bridges = parse_bridges(text, path, cluster);
-  if (!bridges) return tl::unexpected(bridges.error());
+  const TRY(bridges, parse_bridges(text, path, cluster));
   std::string filled;
   const BridgeSettings* current = nullptr;
   for (std::string_view rest = text; !rest.empty();) {

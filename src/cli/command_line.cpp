@@ -306,8 +306,7 @@ std::string unknown_command_error(const std::vector<std::string>& words) {
 }
 
 Result<Request> parse_request(const std::vector<std::string>& words) {
-  Result<SplitWords> parts = split_arguments(words);
-  if (!parts) return tl::unexpected(parts.error());
+  TRY(parts, split_arguments(words));
   std::vector<std::string>& positional = parts->positional;
   Request request = take_common_options(parts->options);
   const bool is_bare =
@@ -317,8 +316,7 @@ Result<Request> parse_request(const std::vector<std::string>& words) {
     for (const Option& option : parts->options) request.verbose |= option.name == "verbose";
     return request;
   }
-  if (const auto current = check_not_renamed(positional); !current)
-    return tl::unexpected(current.error());
+  TRY(current, check_not_renamed(positional));
   if (asks_help || (!positional.empty() && positional.front() == "help")) {
     if (!asks_help) positional.erase(positional.begin());
     request.action = Request::Action::help;

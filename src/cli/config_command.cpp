@@ -110,8 +110,7 @@ Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std:
     } else if (is_secret(name, content) && !with_secrets) {
       rows.push_back({{"change", name + ": left out; it needs --secrets"}});
     } else {
-      if (auto done = replace_file(path, *content); !done)
-        return tl::unexpected(std::move(done.error()));
+      TRY(done, replace_file(path, *content));
       rows.push_back({{"change", name + ": written"}});
     }
   }
@@ -149,8 +148,7 @@ Result<void> add_settings(const std::string& text, const std::string& path,
 }
 
 Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
-  const auto names = list_directory(directory);
-  if (!names) return tl::unexpected(names.error());
+  const TRY(names, list_directory(directory));
   std::vector<ItemEdit> edits;
   for (const std::string& name : *names) {
     const ItemKind kind = kind_of_item(name);
@@ -160,8 +158,7 @@ Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
       continue;
     }
     const std::string path = fmt::format("{}/{}", directory, name);
-    auto text = read_operator_file(path);
-    if (!text) return tl::unexpected(std::move(text.error()));
+    TRY(text, read_operator_file(path));
     if (name != kSettingsFile) {
       edits.push_back({name, make_content(std::move(*text))});
     } else if (auto added = add_settings(*text, path, edits); !added) {
@@ -183,8 +180,7 @@ Result<std::vector<ItemEdit>> without_replaced_files(const AdminClient& client,
     const ItemKind kind = kind_of_item(edit.name);
     const bool is_certificate = kind == ItemKind::certificate;
     if (!is_certificate && kind != ItemKind::ocsp && kind != ItemKind::authorities) continue;
-    const auto rows = client.ask_rows("config items", Json{{"name", edit.name}});
-    if (!rows) return tl::unexpected(rows.error());
+    const TRY(rows, client.ask_rows("config items", Json{{"name", edit.name}}));
     if (rows->empty() || !rows->front().value("set", false)) continue;
     const std::string current = get_payload(rows->front(), "payload").value_or("");
     const bool is_ca = edit.name.ends_with(".ca");
@@ -208,8 +204,7 @@ Result<std::vector<ItemEdit>> without_replaced_files(const AdminClient& client,
 // Removes the default settings that the log lacks, because an earlier tandemq may not know them.
 Result<std::vector<ItemEdit>> without_unknown_defaults(const AdminClient& client,
                                                        std::vector<ItemEdit> edits) {
-  const auto rows = client.ask_rows("config items");
-  if (!rows) return tl::unexpected(rows.error());
+  const TRY(rows, client.ask_rows("config items"));
   ItemContents unknown = item_settings(Config());
   for (const Json& row : *rows) unknown.erase(text_of(row, "name"));
   std::erase_if(edits, [&](const ItemEdit& edit) {
@@ -220,8 +215,7 @@ Result<std::vector<ItemEdit>> without_unknown_defaults(const AdminClient& client
 
 // Reads the files that `tls set` names: a certificate and a key in PEM, or one PKCS #12 file.
 Result<PemFiles> read_certificate_files(const Json& arguments) {
-  const auto cert = read_operator_file(text_of(arguments, "cert"));
-  if (!cert) return tl::unexpected(cert.error());
+  const TRY(cert, read_operator_file(text_of(arguments, "cert")));
   if (!arguments.contains("key"))
     return read_pkcs12(*cert, pkcs12_needs_passphrase(*cert) ? read_passphrase() : "");
   return read_operator_file(text_of(arguments, "key")).map([&](const std::string& key) {

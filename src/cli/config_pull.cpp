@@ -69,10 +69,8 @@ Result<UnixUser> writer_of(const std::string& name, const std::string& path,
 Result<std::string> write_offered(const Json& row, const std::string& path, bool discard) {
   if (std::error_code error; std::filesystem::is_symlink(path, error))
     return std::string("outdated, and left alone because it is a symbolic link");
-  auto content = get_payload(row, "payload");
-  if (!content) return tl::unexpected(content.error());
-  const auto old = read_plain_file(path);
-  if (!old) return tl::unexpected(old.error());
+  TRY(content, get_payload(row, "payload"));
+  const TRY(old, read_plain_file(path));
   const bool is_as_seen = (*old ? sha256(**old) : "") == get_payload(row, "hash");
   if (!is_as_seen && !discard) return std::string();
   if (*old && row.contains("kept_head")) {

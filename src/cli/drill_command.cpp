@@ -101,11 +101,9 @@ Result<void> DrillRun::prepare() {
   if (auto may = check_drill_possible(*status, force_); !may) return may;
   const auto settings = ask_settings(client_);
   if (!settings) return failure(settings.error().text);
-  auto targets = drill_targets(settings->config, text_of(request_.arguments, "probe"));
-  if (!targets) return tl::unexpected(targets.error());
+  TRY(targets, drill_targets(settings->config, text_of(request_.arguments, "probe")));
   targets_ = std::move(*targets);
-  const auto served = begin_probing();
-  if (!served) return tl::unexpected(served.error());
+  const TRY(served, begin_probing());
   if (!*served) {
     std::string where;
     for (const DrillTarget& one : targets_)
@@ -116,8 +114,7 @@ Result<void> DrillRun::prepare() {
         where);
   }
   prober_.reset();
-  const auto cut = diverged_records();
-  if (!cut) return tl::unexpected(cut.error());
+  const TRY(cut, diverged_records());
   diverged_before_ = *cut;
   drill_.before = drill_snapshot_of(*status);
   progress("comparing both nodes");
@@ -130,22 +127,19 @@ Result<void> DrillRun::prepare() {
 
 Result<void> DrillRun::switch_over_and_back() {
   progress("the leadership moves to " + drill_.before.peer);
-  auto between = move({"insync", true}, drill_.switchover);
-  if (!between) return tl::unexpected(between.error());
+  TRY(between, move({"insync", true}, drill_.switchover));
   drill_.between = *between;
   show(rows_of("switchover", drill_.before, drill_.switchover));
   show(rows_of("switched", drill_.between));
 
   progress("the leadership moves back to " + drill_.before.node);
-  auto after = move({"primary", true}, drill_.switchback);
-  if (!after) return tl::unexpected(after.error());
+  TRY(after, move({"primary", true}, drill_.switchback));
   drill_.after = *after;
   show(rows_of("switchback", drill_.between, drill_.switchback));
   progress("comparing both nodes");
   if (auto compared = compare(drill_.after); !compared) return compared;
   show(rows_of("after", drill_.after));
-  const auto cut = diverged_records();
-  if (!cut) return tl::unexpected(cut.error());
+  const TRY(cut, diverged_records());
   drill_.truncated_records = *cut - std::min(*cut, diverged_before_);
   return {};
 }

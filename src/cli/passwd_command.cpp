@@ -36,8 +36,7 @@ namespace {
 Result<std::string> read_password_file(const std::string& path, bool may_be_missing) {
   if (std::error_code error; std::filesystem::is_symlink(path, error))
     return failure("'{}' is a symbolic link. Name its target with --password-file.", path);
-  auto text = read_plain_file(path);
-  if (!text) return tl::unexpected(std::move(text.error()));
+  TRY(text, read_plain_file(path));
   if (*text || may_be_missing) return text->value_or("");
   return failure("'{}' cannot be read: {}.", path, std::strerror(ENOENT));
 }
@@ -59,8 +58,7 @@ Result<Json> read_passwd_input(const Request& request) {
   arguments.erase("file");
   std::vector<std::string> users;
   if (command == "passwd set") {
-    const auto password = read_password();
-    if (!password) return tl::unexpected(password.error());
+    const TRY(password, read_password());
     put_payload(arguments, "password", *password);
     users.push_back(text_of(arguments, "user"));
   } else if (command == "passwd generate") {
@@ -110,14 +108,12 @@ Result<UserFileEdit> edit_users_in_text(const std::string& text, std::string_vie
   UserLines lines;
   std::vector<Json> rows;
   if (command == "passwd import") {
-    auto imported = import_users(get_payload(arguments, "text").value_or(""), false, random, text);
-    if (!imported) return tl::unexpected(std::move(imported.error()));
+    TRY(imported, import_users(get_payload(arguments, "text").value_or(""), false, random, text));
     lines = std::move(imported->lines);
     rows.push_back({{"change", imported->summary}});
   } else {
     const auto users = arguments.value("user", std::vector<std::string>());
-    auto generated = generate_users(users, random);
-    if (!generated) return tl::unexpected(std::move(generated.error()));
+    TRY(generated, generate_users(users, random));
     lines = std::move(generated->lines);
     for (std::size_t i = 0; i < users.size(); ++i)
       rows.push_back({{"user", users[i]}, {"password", generated->passwords[i]}});
@@ -143,13 +139,10 @@ Result<std::vector<Json>> run_on_file(std::string_view command, const Json& argu
   for (const char* const name : {"dry_run", "if_version", "connected"})
     if (arguments.contains(name))
       return failure("{} needs a running broker whose password file is shared.", option_of(name));
-  const auto text =
-      read_password_file(path, command != "passwd list" && command != "passwd delete");
-  if (!text) return tl::unexpected(text.error());
+  const TRY(text, read_password_file(path, command != "passwd list" && command != "passwd delete"));
   if (command == "passwd list") return list_users_in_text(*text, arguments);
   if (const auto users = password_users(*text); !users) return tl::unexpected(users.error());
-  auto edit = edit_users_in_text(*text, command, arguments);
-  if (!edit) return tl::unexpected(std::move(edit.error()));
+  TRY(edit, edit_users_in_text(*text, command, arguments));
   const bool is_changed = edit->text != *text;
   if (command == "passwd import") {
     if (!is_changed) edit->rows.push_back(Json{{"change", "unchanged: the file has these users"}});
@@ -214,8 +207,7 @@ Result<std::vector<Json>> edit_file(std::string_view command, const Json& argume
                                     const EditedFile& file) {
   const ActingAs acting(file.editor);
   const OwnedPath directory(parent_directory(file.path));
-  const auto safe = directory.for_root();
-  if (!safe) return tl::unexpected(safe.error());
+  const TRY(safe, directory.for_root());
   auto rows = run_on_file(
       command, arguments,
       fmt::format("{}/{}", *safe, std::filesystem::path(file.path).filename().string()));

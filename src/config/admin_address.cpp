@@ -24,8 +24,7 @@ Result<ListenerConfig> parse_admin_address(std::string_view text) {
     if (url.path.size() > 1) return failure("'{}': expected HOST:PORT without a /path", text);
     host_port = url.authority;
   }
-  auto parsed = parse_host_port(host_port);
-  if (!parsed) return tl::unexpected(std::move(parsed.error()));
+  TRY(parsed, parse_host_port(host_port));
   address.host = std::move(parsed->host);
   address.port = parsed->port;
   return address;

@@ -26,8 +26,7 @@ Result<SettingList> read_matching(const std::string& pattern) {
   if (outcome == GLOB_ABORTED && error != ENOENT)
     return failure("its directory cannot be read: " + std::generic_category().message(error));
   for (const std::string& path : paths) {
-    const auto text = read_text_file(path);
-    if (!text) return tl::unexpected(text.error());
+    const TRY(text, read_text_file(path));
     all.append(parse_config_text(*text, path));
   }
   return all;

@@ -80,14 +80,12 @@ Result<std::vector<std::string>> read_secrets(const std::string& path) {
 }
 
 Result<std::string> read_secret(const std::string& path) {
-  auto secrets = read_secrets(path);
-  if (!secrets) return tl::unexpected(std::move(secrets.error()));
+  TRY(secrets, read_secrets(path));
   return secrets->front();
 }
 
 Result<std::vector<std::string>> read_follower_keys(const std::string& path) {
-  const auto text = read_service_file(path);
-  if (!text) return tl::unexpected(text.error());
+  const TRY(text, read_service_file(path));
   std::string_view rest = *text;
   std::vector<std::string> keys = {take_line(rest)};
   if (std::string old = take_line(rest); !old.empty()) keys.push_back(std::move(old));
@@ -103,8 +101,7 @@ Result<std::vector<std::string>> read_follower_keys(const std::string& path) {
 }
 
 Result<std::string> read_first_line(const std::string& path, const ServiceUser& user) {
-  const auto text = read_service_file(path, user);
-  if (!text) return tl::unexpected(text.error());
+  const TRY(text, read_service_file(path, user));
   std::string_view rest = *text;
   std::string line = take_line(rest);
   // The line is a password, and MQTT encodes its length in two bytes.

@@ -92,8 +92,7 @@ class Opener {
       options.skipped = [this](const std::string& message) {
         skipped_.push_back({"store", message, {}});
       };
-    auto store = RocksStore::open(std::move(options));
-    if (!store) return tl::unexpected(std::move(store.error()));
+    TRY(store, RocksStore::open(std::move(options)));
     if (const std::uint64_t torn = (*store)->torn_bytes(); torn > 0)
       log_.warn("recovery: cut {} bytes of an interrupted write off the log after record {}", torn,
                 (*store)->last_lsn());
@@ -109,7 +108,7 @@ class Opener {
     if (reading == Reading::quick) recover_options.verified_bytes = kVerifiedBytes;
     recover_options.progress = [this](const std::string& text) { report_progress(text); };
     Recovery recovery = recover(*data.store, *data.state, recover_options);
-    if (auto checked = check_repairable(recovery); !checked) return tl::unexpected(checked.error());
+    TRY(checked, check_repairable(recovery));
     if (tolerant && recovery.damage.empty() && skipped_.empty())
       static_cast<void>(read_whole_log(*data.store));  // Damage goes to `skipped_`.
     recovery.damage.insert(recovery.damage.begin(), skipped_.begin(), skipped_.end());
@@ -126,13 +125,11 @@ class Opener {
         return failure(
             fmt::format("a part of the data cannot be read:\n{}{}", report_of(recovery), kAdvice),
             Error::Cause::damage);
-      if (auto replaced = set_aside(data, recovery); !replaced)
-        return tl::unexpected(std::move(replaced.error()));
+      TRY(replaced, set_aside(data, recovery));
     } else if (tolerant) {
       // A running node must not skip damage, and `options.skipped` does not outlive this object.
       data.store.reset();
-      auto strict = RocksStore::open(options_of("store"));
-      if (!strict) return tl::unexpected(std::move(strict.error()));
+      TRY(strict, RocksStore::open(options_of("store")));
       set_store(data, std::move(*strict));
     }
     log_outcome(recovery, *data.state, std::chrono::steady_clock::now() - begin);
@@ -176,16 +173,14 @@ class Opener {
         fmt::format("{}: {}", recovery.damage.front().where, recovery.damage.front().what));
     if (has_remote_node(config_)) data.state->forget_terms();
     {
-      auto fresh = RocksStore::open(options_of("store.new"));
-      if (!fresh) return tl::unexpected(std::move(fresh.error()));
+      TRY(fresh, RocksStore::open(options_of("store.new")));
       write_full_state(**fresh, *data.state, recovery.position);
     }
     data.store.reset();
     fs::rename(directory("store"), aside + "/store", error);
     if (!error) fs::rename(fresh_directory, directory("store"), error);
     if (error) return failure("the repaired store cannot be put in place: " + error.message());
-    auto opened = RocksStore::open(options_of("store"));
-    if (!opened) return tl::unexpected(std::move(opened.error()));
+    TRY(opened, RocksStore::open(options_of("store")));
     set_store(data, std::move(*opened));
     data.tables_at = recovery.position.lsn;
     data.state->keep_bodies_within(buffers_.bodies_bytes);
@@ -279,8 +274,7 @@ Result<NodeState> adopt_unused(const Config& config, const NodeState& old, Logge
   NodeState fresh;
   fresh.cluster = config.cluster_id;
   fresh.node = config.node_id;
-  if (auto written = write_node_state(config.data_dir, fresh); !written)
-    return tl::unexpected(written.error());
+  TRY(written, write_node_state(config.data_dir, fresh));
   return fresh;
 }
 
@@ -290,8 +284,7 @@ Result<NodeState> note_incomplete(const Config& config, NodeState node, Logger& 
       "the data of this node are incomplete: it does not become primary, and gets a full sync from "
       "the other node");
   node = LogRescue(log_in(config.data_dir + "/store")).mark_incomplete(std::move(node));
-  if (auto written = write_node_state(config.data_dir, node); !written)
-    return tl::unexpected(written.error());
+  TRY(written, write_node_state(config.data_dir, node));
   return node;
 }
 
@@ -324,8 +317,7 @@ Result<NodeState> open_node_state(const Config& config, bool is_member, Logger& 
         "data.dir of this node, or, if it has been renamed, remove node.state there",
         config.data_dir, state.node, state.cluster, config.node_id, config.cluster_id);
   }
-  if (auto placed = put_snapshot_in_place(config.data_dir, state); !placed)
-    return tl::unexpected(placed.error());
+  TRY(placed, put_snapshot_in_place(config.data_dir, state));
   return state;
 }
 
@@ -368,8 +360,7 @@ Result<Data> replace_damaged(const Config& config, bool tolerant, Logger& log,
       if (!is_missing(store)) fs::remove_all(store + ".new", ignored);
     }
     const std::string aside = aside_for(config);
-    if (auto moved = move_directory(store, aside + "/store"); !moved)
-      return tl::unexpected(moved.error());
+    TRY(moved, move_directory(store, aside + "/store"));
     log.warn("the whole store was set aside in {}", aside);
   }
   auto data = Opener(config, log, progress).open(Opener::Reading::quick);
@@ -395,16 +386,14 @@ Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, L
     if (data.error().cause != Error::Cause::damage) return data;
     const std::string text = without_advice(data.error().text);
     for (LinesView lines(text); lines.next();) log.error("{}", lines.line());
-    auto noted = note_incomplete(config, node, log);
-    if (!noted) return tl::unexpected(noted.error());
+    TRY(noted, note_incomplete(config, node, log));
     node = std::move(*noted);
     data = replace_damaged(config, tolerant, log, progress);
     if (!data) return data;
   }
   if (node.damage == NodeState::Damage::found && is_restored(config.data_dir)) {
     node.damage = NodeState::Damage::none;  // The backup has replaced the damaged store.
-    if (auto written = write_node_state(config.data_dir, node); !written)
-      return tl::unexpected(written.error());
+    TRY(written, write_node_state(config.data_dir, node));
   }
   if (node.damage == NodeState::Damage::found)
     data->store->damage().report("damage was found before the last start; see the log");
@@ -441,11 +430,9 @@ void set_default_node_id(Config& config) {
 Result<Data> open_data(const Config& config, bool repair, Logger& log,
                        const std::function<void(const std::string&)>& progress, bool is_member,
                        Data previous) {
-  auto node = open_node_state(config, is_member, log, progress);
-  if (!node) return tl::unexpected(node.error());
+  TRY(node, open_node_state(config, is_member, log, progress));
   finish_set_aside(config.data_dir);
-  if (auto retired = retire_damaged(config.data_dir, *node); !retired)
-    return tl::unexpected(retired.error());
+  TRY(retired, retire_damaged(config.data_dir, *node));
   if (auto reused = reuse(std::move(previous), *node, log)) return std::move(*reused);
   const bool tolerant = repair || config.store.on_damage == "quarantine";
   auto data = has_remote_node(config) ? open_linked(config, *node, tolerant, log, progress)

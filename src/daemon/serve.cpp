@@ -69,11 +69,11 @@ Result<Descriptor> take_data_dir(const Config& config, bool is_installed) {
     std::fprintf(stderr, "tandemqd: running as user %u, the owner of data.dir\n", owner.uid);
     become(owner);
   }
-  if (const auto made = make_data_dir(path); !made) return tl::unexpected(made.error());
+  TRY(made, make_data_dir(path));
   auto lock = Descriptor::open(path, O_RDONLY);
   if (::flock(lock.number(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     return failure("data.dir = {} is in use by another process; stop that one first", path);
-  if (const auto fits = check_membership(config); !fits) return tl::unexpected(fits.error());
+  TRY(fits, check_membership(config));
   return lock;
 }
 

@@ -156,8 +156,7 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const SessionLine& l
     return failure("The session of {} ends with its connection.", in_quotes(line.client));
   const Session* existing = step.state.find_session(line.client);
   if (existing != nullptr && on_existing_ == ExistingSession::merge) return merge(*existing);
-  if (auto made = remove_existing(step, line); !made)
-    return tl::unexpected(std::move(made.error()));
+  TRY(made, remove_existing(step, line));
   const SessionId id = step.state.free_session_id();
   // The log cannot hold a time before 1 ms, so the standby would read a different one.
   const bool has_time = !line.opened_at.is_never() && line.opened_at.ms > 0;
@@ -185,8 +184,7 @@ Result<const Session*> Importer::session_of(const Step& step, std::string_view c
 }
 
 Result<Importer::Outcome> Importer::import_line(Step& step, const SubscriptionLine& line) {
-  const auto session = session_of(step, line.client);
-  if (!session) return tl::unexpected(session.error());
+  const TRY(session, session_of(step, line.client));
   if (*session == nullptr ||
       (merged_.contains((*session)->id) && (*session)->filters.contains(line.filter)))
     return Outcome::kept;
@@ -246,8 +244,7 @@ Result<MessageId> Importer::store(Step& step, KnownMessage& known, bool with_bod
 }
 
 Result<Importer::Outcome> Importer::import_line(Step& step, const QueuedLine& original) {
-  const auto session = session_of(step, original.client);
-  if (!session) return tl::unexpected(session.error());
+  const TRY(session, session_of(step, original.client));
   if (*session == nullptr) return Outcome::kept;
   QueuedLine line = original;
   if (on_existing_ == ExistingSession::merge && is_merged(step, **session)) {
@@ -268,15 +265,13 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const QueuedLine& or
     add_released(step, std::move(queued));
     return Outcome::imported;
   }
-  const auto known = find(line.message);
-  if (!known) return tl::unexpected(known.error());
+  const TRY(known, find(line.message));
   if (line.packet_id == 0 && (*known)->expires_at <= step.now) return Outcome::expired;
   if (line.packet_id == 0 && is_full(step.context, **session, (*known)->size))
     return failure(
         "The queue of {} is full, see limits.max_queued_messages and limits.max_queued_bytes.",
         in_quotes(line.client));
-  const auto stored = store(step, **known, false);
-  if (!stored) return tl::unexpected(stored.error());
+  const TRY(stored, store(step, **known, false));
   queued.message = *stored;
   step.apply(queued);
   if (Connection* connection = step.context.clients.connections.of((*session)->id);
@@ -286,8 +281,7 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const QueuedLine& or
 }
 
 Result<Importer::Outcome> Importer::import_line(Step& step, const RetainedLine& line) {
-  const auto known = find(line.message);
-  if (!known) return tl::unexpected(known.error());
+  const TRY(known, find(line.message));
   if ((*known)->expires_at <= step.now) return Outcome::expired;
   const MessageRef body = (*known)->body ? (*known)->body : step.state.body((*known)->stored);
   if (body) {
@@ -295,8 +289,7 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const RetainedLine& 
     std::string rejection = rejection_of(step, *body);
     if (!rejection.empty()) return failure(std::move(rejection));
   }
-  const auto stored = store(step, **known, true);
-  if (!stored) return tl::unexpected(stored.error());
+  const TRY(stored, store(step, **known, true));
   step.apply(RetainedSet{*stored});
   watch_retained(step, *step.state.body(*stored));
   return Outcome::imported;

@@ -41,8 +41,7 @@ Result<void> LineCheck::check_line(const MessageLine& line) {
 }
 
 Result<void> LineCheck::check_line(const QueuedLine& line) {
-  const auto queue = queue_of(line.client);
-  if (!queue) return tl::unexpected(queue.error());
+  const TRY(queue, queue_of(line.client));
   if (!line.released) {
     if (auto found = find(line.message); !found) return found;
   }

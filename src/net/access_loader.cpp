@@ -23,8 +23,7 @@ Result<std::string> load_decoy_key(const Config& config) {
   if (!config.replication.secret_file.empty()) return read_secret(config.replication.secret_file);
   const std::string path = config.data_dir + "/decoy.key";
   if (!std::filesystem::exists(path)) {
-    if (const auto written = write_file(path, Entropy().take_bytes(16)); !written)
-      return tl::unexpected(written.error());
+    TRY(written, write_file(path, Entropy().take_bytes(16)));
   }
   return read_file(path);
 }
@@ -47,8 +46,7 @@ class Loader {
     });
     if (!read) return in_file(key, path, std::move(read.error()));
     if (decoy_key_.empty()) {
-      auto decoy_key = load_decoy_key(config_);
-      if (!decoy_key) return tl::unexpected(std::move(decoy_key.error()));
+      TRY(decoy_key, load_decoy_key(config_));
       decoy_key_ = std::move(*decoy_key);
     }
     read->set_decoy_key(decoy_key_);
@@ -88,13 +86,11 @@ Result<ListenerPolicy> load_listener(Loader& loader, const ListenerConfig& liste
     policy.anonymous = *anonymous;
   }
   if (const auto& own = listener.auth.password_file) {
-    auto passwords = loader.passwords(place + "auth.password_file", *own);
-    if (!passwords) return tl::unexpected(std::move(passwords.error()));
+    TRY(passwords, loader.passwords(place + "auth.password_file", *own));
     policy.passwords = std::move(*passwords);
   }
   if (const auto& own = listener.auth.acl_file) {
-    auto rules = loader.rules(place + "auth.acl_file", *own);
-    if (!rules) return tl::unexpected(std::move(rules.error()));
+    TRY(rules, loader.rules(place + "auth.acl_file", *own));
     policy.acl = std::move(*rules);
   }
   return policy;
@@ -107,12 +103,10 @@ Result<std::shared_ptr<const Access>> load_access(const Config& node_config,
                                                   AccessFiles* parsed) {
   const AuthConfig& config = node_config.auth;
   Policy policy;
-  auto anonymous = parse_anonymous(config.anonymous);
-  if (!anonymous) return tl::unexpected(std::move(anonymous.error()));
+  TRY(anonymous, parse_anonymous(config.anonymous));
   policy.anonymous = *anonymous;
   Loader loader(node_config, contents, parsed != nullptr ? *parsed : AccessFiles());
-  auto passwords = loader.passwords("auth.password_file", config.password_file);
-  if (!passwords) return tl::unexpected(std::move(passwords.error()));
+  TRY(passwords, loader.passwords("auth.password_file", config.password_file));
   policy.passwords = std::move(*passwords);
   if (config.accepts_tokens()) {
     Result<JwtKeys> keys = JwtKeys();  // ProviderKeys adds the keys of an identity provider.
@@ -124,14 +118,12 @@ Result<std::shared_ptr<const Access>> load_access(const Config& node_config,
                                                .user_claim = config.jwt_user_claim,
                                                .roles_claim = config.jwt_roles_claim}});
   }
-  auto rules = loader.rules("auth.acl_file", config.acl_file);
-  if (!rules) return tl::unexpected(std::move(rules.error()));
+  TRY(rules, loader.rules("auth.acl_file", config.acl_file));
   policy.acl = std::move(*rules);
   policy.uses_http = !config.http_url.empty();
   policy.dead_letter_topic = node_config.mqtt.dead_letter_topic;
   for (const ListenerConfig& listener : node_config.listeners) {
-    auto own = load_listener(loader, listener);
-    if (!own) return tl::unexpected(std::move(own.error()));
+    TRY(own, load_listener(loader, listener));
     policy.listeners.push_back(std::move(*own));
   }
   if (parsed != nullptr) *parsed = loader.files();

@@ -9,8 +9,7 @@ namespace tandemq {
 
 Result<std::unique_ptr<HttpLogins>> HttpLogins::make(const AuthConfig& config,
                                                      std::string cache_key, Callbacks callbacks) {
-  auto url = parse_http_login_url(config.http_url);
-  if (!url) return tl::unexpected(std::move(url.error()));
+  TRY(url, parse_http_login_url(config.http_url));
   std::shared_ptr<asio::ssl::context> tls;
   if (url->tls) {
     auto made = make_client_context({"auth.http_", config.http_ca, "", ""});

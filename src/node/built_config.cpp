@@ -181,14 +181,12 @@ Result<BuiltConfig> build_config(const LocalConfigRef& local, const ConfigHistor
     if (!bridges) return failure("bridge.file: " + bridges.error().text);
   }
   if (local == last.local) {
-    auto access = load_access(config, files, &built.parsed);
-    if (!access) return tl::unexpected(std::move(access.error()));
+    TRY(access, load_access(config, files, &built.parsed));
     built.settings.config = config;
     built.settings.access = std::move(*access);
     renew_digests(built.settings, files);
   } else {
-    auto settings = load_settings(config, files, &built.parsed);
-    if (!settings) return tl::unexpected(std::move(settings.error()));
+    TRY(settings, load_settings(config, files, &built.parsed));
     built.settings = std::move(*settings);
   }
   // The old contexts know the CAs of the connected clients, which a new user does not check again.
@@ -198,8 +196,7 @@ Result<BuiltConfig> build_config(const LocalConfigRef& local, const ConfigHistor
 
 Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRef& local,
                                       const ConfigHistory& history, const BuiltConfig& last) {
-  auto edits = history.effective(std::move(request.edits));
-  if (!edits) return tl::unexpected(std::move(edits.error()));
+  TRY(edits, history.effective(std::move(request.edits)));
   ConfigProposal proposal;
   proposal.edits = std::move(*edits);
   proposal.author = request.author;
@@ -207,9 +204,8 @@ Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRe
   proposal.version = history.number();
   for (const ItemEdit& edit : proposal.edits) {
     if (edit.name != kBridgesItem) continue;
-    auto bridges = load_bridges(edit.content ? *edit.content : "", local->config,
-                                history.content(kBridgesItem));
-    if (!bridges) return tl::unexpected(std::move(bridges.error()));
+    TRY(bridges, load_bridges(edit.content ? *edit.content : "", local->config,
+                              history.content(kBridgesItem)));
     proposal.bridges = std::move(*bridges);
   }
   if (!proposal.edits.empty()) {
@@ -217,8 +213,7 @@ Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRe
     proposal.change = history.append(proposal.edits, request.at, std::move(request.author),
                                      describe_edits(history, proposal), request.hashes);
   }
-  auto built = build_config(local, history.with(proposal.change, proposal.edits), last);
-  if (!built) return tl::unexpected(std::move(built.error()));
+  TRY(built, build_config(local, history.with(proposal.change, proposal.edits), last));
   // Local and shared settings may be valid separately and still conflict.
   std::vector<Finding> findings = check_config(built->settings.config);
   std::erase_if(findings,

@@ -246,8 +246,7 @@ Result<ConfigService::FirstChanges> ConfigService::prepare_lead() {
     parts_.log->error("the edits were not applied, and version {} stays in effect: {}",
                       history.number(), proposal.error().text);
   }
-  auto built = build_config(in_force.local, history, in_force);
-  if (!built) return tl::unexpected(std::move(built.error()));
+  TRY(built, build_config(in_force.local, history, in_force));
   put_in_force(*built);
   return {};
 }
@@ -561,8 +560,7 @@ Result<ConfigService::Lines> ConfigService::count_harm(const View& view,
 
 Result<ConfigProposal> ConfigService::check_file_edits(const View& view, ConfigProposal proposal,
                                                        bool force) {
-  const auto harm = count_harm(view, proposal);
-  if (!harm) return tl::unexpected(harm.error());
+  const TRY(harm, count_harm(view, proposal));
   if (!harm->empty() && !force) return harmful_edits(*harm);
   for (const std::string& sentence : *harm) proposal.file_lines.push_back(harm_line(sentence));
   return proposal;

@@ -130,12 +130,10 @@ Result<ConfigEdits> edits_in_arguments(const ConfigCall& call, const LocalConfig
   const auto restore = [&](const ConfigVersion* version) {
     return edits_restoring(*version, history);
   };
-  auto edits = call.command == "config rollback"
-                   ? version_named(history, call.arguments).and_then(restore)
-                   : get_payload(call.arguments, "payload").and_then(decode_edits);
-  if (!edits) return tl::unexpected(std::move(edits.error()));
-  if (auto named = check_named(*edits, local, history); !named)
-    return tl::unexpected(std::move(named.error()));
+  TRY(edits, call.command == "config rollback"
+                 ? version_named(history, call.arguments).and_then(restore)
+                 : get_payload(call.arguments, "payload").and_then(decode_edits));
+  TRY(named, check_named(*edits, local, history));
   // A standby of an earlier version unsets each file that it no longer names.
   if (!node_of_author(text_of(call.arguments, "author")).empty())
     std::erase_if(*edits, [&history](const ItemEdit& edit) {
@@ -155,8 +153,7 @@ Result<ConfigService::Lines> describe_losses(Runner& runner, const ConfigProposa
       return bridge_losses(primary.broker().context(), wanted);
     });
   if (!lines || (proposal.removed_users.empty() && proposal.changed_users.empty())) return lines;
-  const auto counts = count_connected_users(runner);
-  if (!counts) return tl::unexpected(counts.error());
+  const TRY(counts, count_connected_users(runner));
   const bool keeps = proposal.built.settings.config.auth.keep_connections;
   std::uint64_t sum = 0;
   for (const auto& [user, clients] : *counts)
@@ -316,8 +313,7 @@ Result<ConfigRows> ConfigService::change(const View& view, ConfigEdits edits,
 }
 
 Result<ConfigRows> ConfigService::list_outdated(const View& view, const Json& arguments) {
-  auto reviewed = review_files(view, arguments.value("skip_large", false));
-  if (!reviewed) return tl::unexpected(reviewed.error());
+  TRY(reviewed, review_files(view, arguments.value("skip_large", false)));
   const auto is_put_off = [&](const LocalCopy& copy) {
     return copy.is_large() && needs_pull(copy, view.history);
   };

@@ -43,8 +43,7 @@ Result<void> Configuration::open(const Config& config, std::string_view users,
   node_ = {config.node_id, !has_remote_node(config), !config.follower.of.empty()};
   path_ = config.data_dir + "/config.bases";
   if (std::error_code error; std::filesystem::exists(path_, error) || error) {
-    auto text = read_file(path_);
-    if (!text) return tl::unexpected(std::move(text.error()));
+    TRY(text, read_file(path_));
     saved_ = std::move(*text);
     copies_ = LocalCopies(saved_);
     managed_copies_ = ManagedCopies(saved_);

@@ -146,8 +146,7 @@ Result<void> Node::lead() {
   if (!first) return tl::unexpected(first.error());
   if (auto opened = server_->open(relay_ != nullptr ? relay_->stop() : OpenSockets()); !opened)
     return opened;
-  const auto begun = pair_ ? pair_->begin_term() : begin_lone_term();
-  if (!begun) return tl::unexpected(begun.error());
+  const TRY(begun, pair_ ? pair_->begin_term() : begin_lone_term());
   const Term term = begun->term;
 
   const Instant now = clock_.now();

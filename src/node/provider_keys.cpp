@@ -22,8 +22,7 @@ std::size_t append_download(char* bytes, std::size_t, std::size_t size, void* bo
 Result<std::string> download_document(const std::string& url, const std::string& ca) {
   const auto server = parse_web_url(url);
   if (!server) return failure("its URL is not a valid http:// or https:// URL");
-  const Result<CurlLibrary> curl = load_curl();
-  if (!curl) return tl::unexpected(curl.error());
+  const TRY(curl, load_curl());
   std::string body;
   CurlTransfer transfer(*curl, url, ca, kProviderTimeout);
   transfer.set(CURLOPT_USERAGENT, "tandemq");
@@ -41,9 +40,8 @@ Result<std::string> download_document(const std::string& url, const std::string&
 Result<std::string> discover_keys_url(const AuthConfig& auth) {
   if (!auth.jwt_keys_url.empty()) return auth.jwt_keys_url;
   const std::string base = auth.jwt_issuer + (auth.jwt_issuer.ends_with('/') ? "" : "/");
-  const auto document = download_document(base + ".well-known/openid-configuration", auth.http_ca)
-                            .and_then(parse_strict_object);
-  if (!document) return tl::unexpected(document.error());
+  const TRY(document, download_document(base + ".well-known/openid-configuration", auth.http_ca)
+                          .and_then(parse_strict_object));
   const std::string* const issuer = text_member(*document, "issuer");
   const std::string* const url = text_member(*document, "jwks_uri");
   if (issuer == nullptr || url == nullptr) return failure("it has no issuer or no jwks_uri");

@@ -154,8 +154,7 @@ Result<void> sync_directory(const std::string& path) {
 
 Result<void> copy_directory(const std::string& from, const std::string& to, const UnixUser& writer,
                             const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
-  const auto names = list_directory(from);
-  if (!names) return tl::unexpected(names.error());
+  const TRY(names, list_directory(from));
   const std::uint64_t total = directory_bytes(from);
   std::uint64_t done = 0;
   for (const std::string& name : *names) {

@@ -82,8 +82,7 @@ ByteView claimant_in_advertisement(Reader packet, ByteView target) {
 
 Result<std::set<std::string>> other_holders_of(const IpAddress& address,
                                                const std::atomic<bool>& cancelled) {
-  const auto here = interface_addresses();
-  if (!here) return tl::unexpected(here.error());
+  const TRY(here, interface_addresses());
   std::set<std::string> holders;
   const auto own = std::ranges::find(*here, address, &InterfaceAddress::address);
   if (own == here->end() || !own->running) return holders;

@@ -60,7 +60,7 @@ Result<void> UnixSocketFile::remove_stale() const {
 }
 
 Result<Descriptor> UnixSocketFile::open(int backlog) {
-  if (auto cleared = remove_stale(); !cleared) return tl::unexpected(std::move(cleared.error()));
+  TRY(cleared, remove_stale());
   const sockaddr_un address = address_of(path_);
   struct stat status = {};
   Descriptor socket = make_socket();

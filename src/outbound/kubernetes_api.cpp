@@ -22,8 +22,7 @@ constexpr std::size_t kCredentialFileMax = 1 << 20;  // Bytes; ca.crt may be a l
 
 // Returns the content of a file that holds one word, which goes into the head of a request.
 Result<std::string> read_credential(const std::string& path, std::string_view punctuation) {
-  const auto text = read_file(path, kCredentialFileMax);
-  if (!text) return tl::unexpected(text.error());
+  const TRY(text, read_file(path, kCredentialFileMax));
   const std::string_view word = trim(*text);
   if (word.empty() || !is_alphanumeric_or(punctuation, word))
     return failure("'{}' is empty or malformed", path);
@@ -44,8 +43,7 @@ Result<KubernetesAccess> kubernetes_access_of(const KubernetesConfig& config) {
           "outside a pod, set kubernetes.api = https://HOST:PORT");
     text = "https://" + format_host_port(host, *number);
   }
-  auto url = parse_kubernetes_url(text);
-  if (!url) return tl::unexpected(std::move(url.error()));
+  TRY(url, parse_kubernetes_url(text));
   return KubernetesAccess{std::move(*url), config.credentials_dir};
 }
 
@@ -56,18 +54,14 @@ KubernetesApi::KubernetesApi(asio::io_context& io, KubernetesAccess access)
 
 Result<KubernetesApi::Credentials> KubernetesApi::read_credentials(const KubernetesAccess& access,
                                                                    const Credentials& before) {
-  const auto token = read_credential(access.credentials_dir + "/token", "-._~+/=");
-  if (!token) return tl::unexpected(token.error());
-  const auto space = read_credential(access.credentials_dir + "/namespace", "-");
-  if (!space) return tl::unexpected(space.error());
+  const TRY(token, read_credential(access.credentials_dir + "/token", "-._~+/="));
+  const TRY(space, read_credential(access.credentials_dir + "/namespace", "-"));
   if (!access.url.tls) return Credentials{*token, *space, {}, nullptr};
   const std::string path = access.credentials_dir + "/ca.crt";
-  const auto authorities = read_file(path, kCredentialFileMax);
-  if (!authorities) return tl::unexpected(authorities.error());
+  const TRY(authorities, read_file(path, kCredentialFileMax));
   if (before.tls != nullptr && *authorities == before.authorities)
     return Credentials{*token, *space, *authorities, before.tls};
-  const auto tls = make_client_context({"", path, "", ""});
-  if (!tls) return tl::unexpected(tls.error());
+  const TRY(tls, make_client_context({"", path, "", ""}));
   return Credentials{*token, *space, *authorities, *tls};
 }
 

@@ -16,8 +16,7 @@ constexpr Milliseconds kFenceTimeout = 30s;
 }  // namespace
 
 Result<void> FenceCommand::start() {
-  auto words = parse_command("failover.fence_command", node_.config().failover.fence_command);
-  if (!words) return tl::unexpected(words.error());
+  TRY(words, parse_command("failover.fence_command", node_.config().failover.fence_command));
   words_ = std::move(*words);
   return {};
 }

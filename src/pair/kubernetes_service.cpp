@@ -37,10 +37,8 @@ KubernetesService::~KubernetesService() = default;
 Result<void> KubernetesService::start() {
   const Config& config = node_.config();
   if (config.failover.vip_kubernetes_service.empty()) return {};
-  const auto access = kubernetes_access_of(config.kubernetes);
-  if (!access) return tl::unexpected(access.error());
-  const auto pod = pod_name_of(config.kubernetes);
-  if (!pod) return tl::unexpected(pod.error());
+  const TRY(access, kubernetes_access_of(config.kubernetes));
+  const TRY(pod, pod_name_of(config.kubernetes));
   selector_.emplace(config.failover.vip_kubernetes_service, *pod);
   api_ = std::make_unique<KubernetesApi>(node_.io, *access);
   return {};

@@ -78,12 +78,10 @@ Readiness::Digests keyed_digests(const Config& config, const FileContents& files
 
 Result<NodeSettings> load_settings(const Config& config, const FileContents& files,
                                    AccessFiles* parsed) {
-  auto access = load_access(config, files, parsed);
-  if (!access) return tl::unexpected(std::move(access.error()));
+  TRY(access, load_access(config, files, parsed));
   NodeSettings settings{config, std::move(*access), {}, {}};
   if (!has_remote_node(config)) return settings;
-  auto keys = load_follower_keys(config);
-  if (!keys) return tl::unexpected(std::move(keys.error()));
+  TRY(keys, load_follower_keys(config));
   auto secrets = config.follower.of.empty() ? read_secrets(config.replication.secret_file) : keys;
   if (!secrets) return failure("replication.secret_file: " + secrets.error().text);
   settings.secrets = std::move(*secrets);

@@ -100,8 +100,7 @@ Result<void> PairService::start() {
 Result<void> PairService::prepare() {
   const Config& config = node_.config();
   if (auto prepared = fence_.start(); !prepared) return prepared;
-  auto vip = parse_command("vip.command", config.failover.vip_command);
-  if (!vip) return tl::unexpected(vip.error());
+  TRY(vip, parse_command("vip.command", config.failover.vip_command));
   auto witness = make_witness(node_.io, config, [this] { return node_.settings.secrets; });
   if (!witness) return tl::unexpected(std::move(witness.error()));
   witness_ = std::move(*witness);

@@ -65,12 +65,10 @@ PeerConnector::~PeerConnector() {
 
 Result<void> PeerConnector::start() {
   const ReplicationConfig& replication = config_.replication;
-  auto secrets = config_.follower.of.empty() ? read_secrets(replication.secret_file)
-                                             : load_follower_keys(config_);
-  if (!secrets) return tl::unexpected(secrets.error());
+  TRY(secrets, config_.follower.of.empty() ? read_secrets(replication.secret_file)
+                                           : load_follower_keys(config_));
   set_secrets(std::move(*secrets));
-  auto tls = make_peer_context(replication);
-  if (!tls) return tl::unexpected(tls.error());
+  TRY(tls, make_peer_context(replication));
   tls_ = std::move(*tls);
   if (!config_.follower.of.empty()) {
     addresses_ = config_.follower.of;

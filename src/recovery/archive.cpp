@@ -55,11 +55,9 @@ bool Archive::set_error(std::string text) {
 
 Result<void> Archive::locate() {
   if (auto made = make_private_directory(directory_); !made) return made;
-  Result<std::vector<Segment>> segments = list_segments(directory_);
-  if (!segments) return tl::unexpected(segments.error());
+  TRY(segments, list_segments(directory_));
   SegmentEnd end;
-  const auto last = find_end(*segments, end);
-  if (!last) return tl::unexpected(last.error());
+  const TRY(last, find_end(*segments, end));
   timeline_ = segments->empty() ? 1 : segments->back().timeline;
   Result<void> placed;
   if (!*last) {
@@ -84,7 +82,7 @@ Result<std::optional<Position>> Archive::find_end(std::vector<Segment>& segments
     if (!read) return tl::unexpected(read.error());
     end = *read;
     if (last) break;
-    if (auto moved = set_aside(segments.back()); !moved) return tl::unexpected(moved.error());
+    TRY(moved, set_aside(segments.back()));
     segments.pop_back();
   }
   return last;
@@ -100,8 +98,7 @@ Result<void> Archive::resume_after(const Position& last, const Segment& newest,
 
 // `last` is the end of the newest timeline.
 Result<void> Archive::begin_timeline(const std::vector<Segment>& segments, const Position& last) {
-  const Result<Lsn> common = last_common(segments);
-  if (!common) return tl::unexpected(common.error());
+  const TRY(common, last_common(segments));
   begin_at(*common + 1);
   const std::string reason =
       last.lsn + 1 < store_.first_lsn()

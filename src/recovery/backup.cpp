@@ -45,8 +45,7 @@ Result<Backup> fill(const RocksStore& store, const std::string& directory, const
   progress("copying the store");
   if (auto copied = store.checkpoint(copy); !copied) return tl::unexpected(copied.error());
   progress("verifying the copy");
-  const auto verified = verify_directory(copy, progress);
-  if (!verified) return tl::unexpected(verified.error());
+  const TRY(verified, verify_directory(copy, progress));
   if (!verified->valid())
     return failure("the copy is damaged, and so is the store: " + report_of(*verified));
   Backup backup;
@@ -69,7 +68,7 @@ Result<Backup> fill(const RocksStore& store, const std::string& directory, const
 Result<Backup> create_backup(const RocksStore& store, const std::string& directory,
                              const std::string& node, Instant now,
                              const std::function<void(const std::string&)>& progress) {
-  if (auto made = make_empty_directory(directory); !made) return tl::unexpected(made.error());
+  TRY(made, make_empty_directory(directory));
   auto backup = fill(store, directory, node, now, progress);
   if (!backup) {
     std::error_code ignored;  // A leftover copy without backup.json is not a backup.

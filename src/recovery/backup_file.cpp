@@ -41,14 +41,12 @@ class BackupReader {
   Result<BackupContents> run() {
     std::rewind(input_);
     while (true) {
-      const auto entry = read(kTarBlock).and_then(decode_tar_header);
-      if (!entry) return tl::unexpected(entry.error());
+      const TRY(entry, read(kTarBlock).and_then(decode_tar_header));
       const bool is_last = entry->name == kSumsName;
       if (auto named = check_entry_name(*entry); !named && !is_last)
         return tl::unexpected(named.error());
       if (!names_.insert(entry->name).second) return failure("'{}' occurs twice", entry->name);
-      auto content = read_content(*entry);
-      if (!content) return tl::unexpected(content.error());
+      TRY(content, read_content(*entry));
       if (is_last) return finish(*content);
       if (!entry->is_directory) sums_.insert(digest_.finish(entry->name));
       if (entry->name == kManifestName) manifest_ = *content;
@@ -96,8 +94,7 @@ class BackupReader {
     for (const std::string_view each : split_lines(sums))
       if (const std::string line(each); sums_.erase(line) == 0) return mismatch(line);
     if (!sums_.empty()) return mismatch(*sums_.begin());
-    auto backup = parse_backup(manifest_, std::string(kManifestName));
-    if (!backup) return tl::unexpected(backup.error());
+    TRY(backup, parse_backup(manifest_, std::string(kManifestName)));
     return BackupContents{std::move(*backup), std::move(config_)};
   }
 
@@ -153,8 +150,7 @@ BackupWriter::BackupWriter(std::FILE* file)
 Result<void> BackupWriter::begin(const TarEntry& entry) {
   if (auto ended = end_entry(); !ended) return ended;
   if (auto named = check_entry_name(entry); !named) return named;
-  const auto header = encode_tar_header(entry);
-  if (!header) return tl::unexpected(header.error());
+  const TRY(header, encode_tar_header(entry));
   entry_ = entry;
   left_ = entry.size;
   return put_(*header);
@@ -171,8 +167,7 @@ Result<void> BackupWriter::finish() {
   if (auto ended = end_entry(); !ended) return ended;
   TarEntry last{std::string(kSumsName), sums_.size()};
   last.modified_s = entry_.modified_s;
-  const auto header = encode_tar_header(last);
-  if (!header) return tl::unexpected(header.error());
+  const TRY(header, encode_tar_header(last));
   const std::string end(tar_padding(sums_.size()) + 2 * kTarBlock, '\0');
   if (auto written = put_(*header + sums_ + end); !written) return written;
   if (file_ == nullptr) return {};

@@ -33,8 +33,7 @@ Result<std::optional<BackupStatus>> read_backup_status(const std::string& data_d
   const std::string path = data_dir + kBackupStatusFile;
   std::error_code error;
   if (!std::filesystem::exists(path, error) && !error) return std::nullopt;
-  const auto text = read_file(path);
-  if (!text) return tl::unexpected(text.error());
+  const TRY(text, read_file(path));
   std::istringstream fields(*text);
   BackupStatus status;
   if (!(fields >> status.at.ms) || status.at.ms < 0) return failure(path + " is damaged");

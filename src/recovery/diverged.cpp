@@ -93,7 +93,7 @@ Result<std::string> export_diverged(const Store& store, Lsn from, const Position
 
 Result<std::string> export_diverged(const LogReadFunction& read_log, Lsn from, const Position& end,
                                     const std::string& directory) {
-  if (auto made = make_private_directory(directory); !made) return tl::unexpected(made.error());
+  TRY(made, make_private_directory(directory));
   const std::string path = fmt::format("{}/{}", directory, name_of(end.term.counter, from));
   const std::string unfinished = path + std::string(kUnfinished);
   std::string bytes = segment_header(from);
@@ -120,8 +120,7 @@ Result<void> save_diverged_store(const RocksStore& store, const Position& end,
   std::error_code error;
   std::filesystem::remove_all(path, error);  // Removes the leftovers of an interrupted attempt.
   if (error) return failure("{} cannot be removed: {}", path, error.message());
-  const auto kept = create_backup(store, path, node, now, [](const std::string&) {});
-  if (!kept) return tl::unexpected(kept.error());
+  const TRY(kept, create_backup(store, path, node, now, [](const std::string&) {}));
   if (kept->position == end) return {};
   std::filesystem::remove_all(path, error);
   return failure("the store does not hold all of the log yet");
@@ -135,8 +134,7 @@ Result<std::vector<DivergedTail>> list_diverged(const std::string& directory) {
   std::vector<DivergedTail> tails;
   std::error_code error;
   if (!std::filesystem::exists(directory, error) && !error) return tails;
-  const auto names = list_directory(directory);
-  if (!names) return tl::unexpected(names.error());
+  const TRY(names, list_directory(directory));
   for (const std::string& name : *names) {
     DivergedTail tail;
     tail.name = name;
@@ -162,8 +160,7 @@ Result<std::string> diverged_path(const std::string& directory, const std::strin
 }
 
 Result<void> delete_diverged(const std::string& directory, const std::string& name) {
-  const auto path = diverged_path(directory, name);
-  if (!path) return tl::unexpected(path.error());
+  const TRY(path, diverged_path(directory, name));
   std::error_code error;
   for (const std::string_view suffix :
        {kReplaySuffix, kStateSuffix, std::string_view(), kNoteSuffix})
@@ -182,8 +179,7 @@ Result<void> DivergedReader::open(const std::string& path) {
   if (error) bytes_ = left_ = 0;
   file_.open(path, std::ios::binary);
   if (error || !file_) return failure(path + " cannot be read.");
-  const auto header = read_bytes(std::min(left_, kSegmentHeaderBytes));
-  if (!header) return tl::unexpected(header.error());
+  const TRY(header, read_bytes(std::min(left_, kSegmentHeaderBytes)));
   const auto first = read_segment_header(path_, *header);
   if (!first) return failure(first.error().text + ".");
   first_ = *first;
@@ -194,8 +190,7 @@ Result<void> DivergedReader::open_data() {
   RocksOptions options;
   options.directory = path_ + "/store";
   options.create_if_missing = false;
-  const auto store = RocksStore::open(std::move(options));
-  if (!store) return tl::unexpected(store.error());
+  const TRY(store, RocksStore::open(std::move(options)));
   State state;
   RecoverOptions how;
   how.message_cache_bytes = 0;  // The bodies of retained messages still stay in memory.
@@ -216,10 +211,8 @@ Result<std::optional<OpenedRecord>> DivergedReader::next() {
     return std::optional(std::move(record));
   }
   if (left_ == 0) return std::nullopt;
-  const auto frame = read_bytes(kFrameBytes);
-  if (!frame) return tl::unexpected(frame.error());
-  const auto bytes = read_bytes(Reader(*frame).u32());
-  if (!bytes) return tl::unexpected(bytes.error());
+  const TRY(frame, read_bytes(kFrameBytes));
+  const TRY(bytes, read_bytes(Reader(*frame).u32()));
   auto record = previous_ ? open_record(*bytes, *previous_) : open_record(*bytes);
   if (!record) return failure("{} is damaged: {}.", path_, record.error().text);
   if (!previous_ && record->position.lsn != first_)

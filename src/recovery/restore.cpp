@@ -71,12 +71,10 @@ class Restorer {
     const ActingAs writer(target_.owner());
     if (!request_.unpack) {
       const ActingAs reader(backup_.owner());
-      auto backup = read_backup(backup_.for_owner());
-      if (!backup) return tl::unexpected(backup.error());
+      TRY(backup, read_backup(backup_.for_owner()));
       result_.backup = std::move(*backup);
     }
-    Result<void> done = check_data_dir();
-    if (!done) return tl::unexpected(done.error());
+    TRY(done, check_data_dir());
     done = copy();
     if (done && !request_.archive.empty()) done = roll_forward();
     if (done) done = verify();
@@ -132,10 +130,8 @@ class Restorer {
     RocksOptions options;
     options.directory = staging_;
     options.create_if_missing = false;
-    auto store = RocksStore::open(std::move(options));
-    if (!store) return tl::unexpected(store.error());
-    const auto history = choose_history(**store);
-    if (!history) return tl::unexpected(history.error());
+    TRY(store, RocksStore::open(std::move(options)));
+    const TRY(history, choose_history(**store));
     result_.timeline = history->timeline;
     Position at = result_.backup.position;
     if (at == history->last) return {};
@@ -192,8 +188,7 @@ class Restorer {
 
   Result<void> verify() {
     progress_("verifying");
-    const auto verified = verify_directory(staging_, progress_);
-    if (!verified) return tl::unexpected(verified.error());
+    const TRY(verified, verify_directory(staging_, progress_));
     if (!verified->valid()) return failure("the backup is damaged:\n" + report_of(*verified));
     if (result_.archived == 0 && verified->digest != result_.backup.digest)
       return failure("the backup does not match backup.json: the digests differ");

@@ -41,8 +41,7 @@ std::string segment_path(const std::string& directory, Lsn first, std::uint32_t 
 }
 
 Result<std::vector<Segment>> list_segments(const std::string& directory) {
-  const auto names = list_directory(directory);
-  if (!names) return tl::unexpected(names.error());
+  const TRY(names, list_directory(directory));
   std::vector<Segment> segments;
   for (const std::string& name : *names)
     if (auto segment = segment_at(std::filesystem::path(directory) / name))
@@ -82,8 +81,7 @@ Result<Lsn> read_segment_header(const std::string& path, ByteView header) {
 
 Result<SegmentEnd> read_segment(const Segment& segment,
                                 const std::function<bool(const OpenedRecord&, ByteView)>& visit) {
-  const Result<std::string> bytes = read_file(segment.path);
-  if (!bytes) return tl::unexpected(bytes.error());
+  const TRY(bytes, read_file(segment.path));
   if (bytes->size() < kSegmentHeaderBytes) return SegmentEnd{0, bytes->empty()};
   if (auto header = read_segment_header(segment.path, *bytes); !header)
     return tl::unexpected(header.error());

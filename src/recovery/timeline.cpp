@@ -112,12 +112,9 @@ class HistoryFinder {
   [[nodiscard]] Result<void> add_ancestors(std::vector<Segment>& segments) const {
     while (segments.front().first > request_.backup.lsn + 1) {
       const Segment front = segments.front();
-      const auto first = first_record_of(front);
-      if (!first) return tl::unexpected(first.error());
+      const TRY(first, first_record_of(front));
       if (!*first) return failure(front.path + " is empty");
-      const auto parent =
-          holder_of({{}, front.first - 1, (*first)->previous_chain}, front.timeline);
-      if (!parent) return tl::unexpected(parent.error());
+      const TRY(parent, holder_of({{}, front.first - 1, (*first)->previous_chain}, front.timeline));
       if (parent->empty())
         return failure("the archive lacks the records before {}, where timeline {} begins",
                        front.first, front.timeline);
@@ -190,8 +187,7 @@ class HistoryFinder {
 }  // namespace
 
 Result<ArchivedHistory> find_history(const std::string& directory, const HistoryRequest& request) {
-  const auto segments = list_segments(directory);
-  if (!segments) return tl::unexpected(segments.error());
+  const TRY(segments, list_segments(directory));
   if (segments->empty()) return failure(directory + " holds no archive: it has no log-*.tqlog");
   if (request.timeline > segments->back().timeline)
     return failure("the archive has no timeline {}: its newest is {}", request.timeline,

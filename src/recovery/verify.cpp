@@ -107,8 +107,7 @@ Result<Verification> verify_directory(const std::string& directory,
   options.may_rebuild = false;
   std::set<std::string> skipped;  // A set, because each is reported several times.
   options.skipped = [&skipped](const std::string& message) { skipped.insert(message); };
-  const auto store = RocksStore::open(options);
-  if (!store) return tl::unexpected(store.error());
+  const TRY(store, RocksStore::open(options));
   Verification result = verify_store(**store, progress);
   for (const std::string& message : skipped) result.damage.push_back({"store", message, {}});
   return result;

@@ -141,8 +141,7 @@ void write_delivery(StagedWriter& block, const Delivery& delivery) {
 }
 
 Result<QueueRow> read_queue_row(ByteView key, ByteView value) {
-  const auto opened = open_row(Table::queue, key, value);
-  if (!opened) return tl::unexpected(opened.error());
+  const TRY(opened, open_row(Table::queue, key, value));
   Reader key_fields(key);
   QueueRow row;
   row.session = static_cast<SessionId>(key_fields.u32());

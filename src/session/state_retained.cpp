@@ -74,8 +74,7 @@ void State::collect_retained(TableChanges& changes) {
 
 // In a damaged store, only some of the row's messages may exist.
 Result<void> State::restore_retained(ByteView key, ByteView value) {
-  const auto ids = read_retained_row(key, value);
-  if (!ids) return tl::unexpected(ids.error());
+  const TRY(ids, read_retained_row(key, value));
   std::size_t lost = 0;
   std::string why;
   for (const MessageId id : *ids) {

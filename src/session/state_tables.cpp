@@ -268,8 +268,7 @@ Result<void> State::restore(Table table, ByteView key, ByteView value) {
   if (table == Table::messages) return restore_messages(key, value, [](MessageId) { return true; });
   if (table == Table::queue) return restore_queue(key, value);
   if (table == Table::retained) return restore_retained(key, value);
-  const auto opened = open_row(table, key, value);
-  if (!opened) return tl::unexpected(opened.error());
+  const TRY(opened, open_row(table, key, value));
   Reader fields(*opened);
   switch (table) {
     case Table::sessions:

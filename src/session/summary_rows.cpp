@@ -37,8 +37,7 @@ std::string summarise_message_row(ByteView key, ByteView value) {
 }
 
 Result<std::vector<PackedMessage>> read_summary_row(ByteView key, ByteView value) {
-  const auto opened = open_row(kSummaries, key, value);
-  if (!opened) return tl::unexpected(opened.error());
+  const TRY(opened, open_row(kSummaries, key, value));
   std::vector<PackedMessage> messages;
   messages.reserve(opened->size() / kSummaryBytesMin);
   Reader fields(*opened);

@@ -70,8 +70,7 @@ TableRow message_row(const std::vector<MessageRef>& messages) {
 
 Result<void> visit_message_row(ByteView key, ByteView value,
                                const std::function<void(const MessageView&, ByteView)>& visit) {
-  const auto fields = open_row(Table::messages, key, value);
-  if (!fields) return tl::unexpected(fields.error());
+  const TRY(fields, open_row(Table::messages, key, value));
   MessageId previous = MessageId::none;
   for (Reader reader(*fields); !reader.done();) {
     const std::size_t start = fields->size() - reader.size();
@@ -119,8 +118,7 @@ TableRow retained_row(std::uint64_t block, const RetainedBits& bits) {
 }
 
 Result<std::vector<MessageId>> read_retained_row(ByteView key, ByteView value) {
-  const auto fields = open_row(Table::retained, key, value);
-  if (!fields) return tl::unexpected(fields.error());
+  const TRY(fields, open_row(Table::retained, key, value));
   Reader reader(*fields);
   std::vector<MessageId> ids;
   Reader key_fields(key);
@@ -151,8 +149,7 @@ TableRow tables_meta_row(const TablesMeta& at) {
 }
 
 Result<TablesMeta> read_tables_meta(ByteView key, ByteView value) {
-  const auto fields = open_row(Table::meta, key, value);
-  if (!fields) return tl::unexpected(fields.error());
+  const TRY(fields, open_row(Table::meta, key, value));
   Reader reader(*fields);
   TablesMeta at;
   at.position.term.counter = reader.u64();

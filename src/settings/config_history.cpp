@@ -216,8 +216,7 @@ std::optional<ItemContent> ConfigHistory::content_with(std::string_view name,
 Result<ItemContents> ConfigHistory::contents(const ConfigVersion& version) const {
   ItemContents all;
   for (const auto& [name, item] : version.items) {
-    auto one = content(item);
-    if (!one) return tl::unexpected(std::move(one.error()));
+    TRY(one, content(item));
     all.emplace(name, std::move(*one));
   }
   return all;

@@ -35,8 +35,7 @@ std::uint64_t rollback_stamp(const ConfigHistory& history) {
 
 Result<std::vector<ItemEdit>> edits_restoring(const ConfigVersion& version,
                                               const ConfigHistory& history) {
-  auto items = history.contents(version);
-  if (!items) return tl::unexpected(items.error());
+  TRY(items, history.contents(version));
   for (const auto& [name, content] : item_settings(Config()))
     if (history.item(name) != nullptr) items->emplace(name, content);
   std::vector<ItemEdit> edits;

@@ -69,7 +69,7 @@ Result<SettingEdit> edit_setting(const Config& active, const Config& own, std::s
   if (scope_of(*option) != "shared") return failure(setting_refusal(own, *option));
   if (const std::string note = owner_note(own, key); !note.empty()) return failure(note);
   Config next = active;
-  if (auto set = replace_values(next, *option, values); !set) return tl::unexpected(set.error());
+  TRY(set, replace_values(next, *option, values));
   SettingEdit change{{}, new_warnings(active, next)};
   // The content must equal that of a node's file with the same value, such as 1M for 1024K.
   const ItemContents before = item_settings(active);

@@ -76,8 +76,7 @@ void SinkLink::report_event(mqtt::SinkReport kind, const std::string& text, std:
 Result<void> SinkLink::load_tls_files() {
   const auto now = std::chrono::steady_clock::now();
   if (tls_ && now - tls_loaded_at_ < kTlsReloadInterval) return {};
-  auto context = make_broker_tls(settings_);
-  if (!context) return tl::unexpected(std::move(context.error()));
+  TRY(context, make_broker_tls(settings_));
   tls_ = std::move(*context);
   tls_loaded_at_ = now;
   return {};

@@ -117,14 +117,13 @@ Result<std::unique_ptr<RocksStore>> RocksStore::open(RocksOptions options) {
   if (!status.ok()) return open_failure(status, store->options_.directory);
   if (auto exists = check_log_exists(store->options_, is_new); !exists)
     return tl::unexpected(exists.error());
-  if (const Result<void> found = store->open_wal(); !found) return tl::unexpected(found.error());
+  TRY(found, store->open_wal());
   return store;
 }
 
 Result<void> RocksStore::open_wal() {
-  auto log = Wal::open(
-      {options_.directory, options_.skipped, options_.wal_segment_bytes, !options_.may_rebuild});
-  if (!log) return tl::unexpected(log.error());
+  TRY(log, Wal::open({options_.directory, options_.skipped, options_.wal_segment_bytes,
+                      !options_.may_rebuild}));
   wal_ = std::move(*log);
   // If the row cannot be read, the whole log is kept, and recovery reports the error.
   const Result<TableRow> row = find(Table::meta, "state");

@@ -31,8 +31,7 @@ Result<std::vector<Json>> edit_accounts(const AdminContext& admin, const Json& a
   return edit_config(
       admin, arguments,
       [keeps_admin, change = std::move(edit)](const ConfigView& view) -> Result<ConfigEdits> {
-        auto accounts = accounts_in(view);
-        if (!accounts) return tl::unexpected(accounts.error());
+        TRY(accounts, accounts_in(view));
         const bool had_admin = accounts->has_admin();
         if (const auto changed = change(*accounts); !changed)
           return tl::unexpected(changed.error());
@@ -52,8 +51,7 @@ Result<RowSource> list_accounts(const AdminContext& admin, const Json&) {
 }
 
 Result<RowSource> add_account(const AdminContext& admin, const Json& arguments) {
-  const auto hash = admin.console.passwords().hash(text_of(arguments, "new_password"));
-  if (!hash) return tl::unexpected(hash.error());
+  const TRY(hash, admin.console.passwords().hash(text_of(arguments, "new_password")));
   const std::string user = text_of(arguments, "name");
   const Account account{parse_console_role(text_of(arguments, "role")).value_or(ConsoleRole::admin),
                         admin.clock.wall().ms, *hash};

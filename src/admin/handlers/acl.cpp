@@ -76,8 +76,7 @@ struct DraftRules {
 };
 
 Result<DraftRules> compile_draft(const ActiveRules& active, const Json& arguments) {
-  const auto item = find_rule_item(active.config, arguments);
-  if (!item) return tl::unexpected(item.error());
+  const TRY(item, find_rule_item(active.config, arguments));
   auto parsed =
       draft_text(arguments).and_then([](const std::string& text) { return Acl::parse(text); });
   if (!parsed) return tl::unexpected(std::move(parsed.error()));
@@ -98,12 +97,9 @@ std::optional<std::uint16_t> listener_with(const DraftRules& draft) {
 // ---------------------------------------------------------------- show, check and set
 
 Result<Json> show_acl(const AdminContext& admin, const Json& arguments) {
-  const auto view = read_config(admin);
-  if (!view) return tl::unexpected(view.error());
-  const auto item = find_rule_item(view->active, arguments);
-  if (!item) return tl::unexpected(item.error());
-  const auto content = view->item(item->name);
-  if (!content) return tl::unexpected(content.error());
+  const TRY(view, read_config(admin));
+  const TRY(item, find_rule_item(view->active, arguments));
+  const TRY(content, view->item(item->name));
   if (is_secret(item->name, *content))
     return failure(
         "{} is not shown, because it seems to contain a password hash or a key. Remove that from "
@@ -133,24 +129,20 @@ std::function<bool(std::string_view)> known_users(const Access& access) {
 }
 
 Result<RowSource> check_acl(const AdminContext& admin, const Json& arguments) {
-  const auto text = draft_text(arguments);
-  if (!text) return tl::unexpected(text.error());
-  const auto active = active_rules(admin);
-  if (!active) return tl::unexpected(active.error());
+  const TRY(text, draft_text(arguments));
+  const TRY(active, active_rules(admin));
   if (const auto item = find_rule_item(active->config, arguments); !item)
     return tl::unexpected(item.error());
   return single_page(acl_check_rows(check_acl_text(*text, known_users(*active->access))));
 }
 
 Result<RowSource> set_acl(const AdminContext& admin, const Json& arguments) {
-  const auto text = draft_text(arguments).map(make_content);
-  if (!text) return tl::unexpected(text.error());
+  const TRY(text, draft_text(arguments).map(make_content));
   for (const AclFinding& one : check_acl_text(**text, nullptr))
     if (one.is_error) return failure("Nothing was changed. Line {}: {}.", one.line, one.text);
   const Json named{{"item", arguments.value("item", kMainRulesItem)}};
   const auto editor = [named, content = *text](const ConfigView& view) -> Result<ConfigEdits> {
-    const auto item = find_rule_item(view.active, named);
-    if (!item) return tl::unexpected(item.error());
+    const TRY(item, find_rule_item(view.active, named));
     if (is_secret(item->name, content)) return failure("The rules seem to contain a private key.");
     ConfigEdits edits;
     edits.items.push_back({item->name, content});
@@ -174,8 +166,7 @@ Result<bool> walk_for_preview(Runner& runner, RulePreview& preview,
     preview.add_published(std::move(*page));
   }
   for (SubscriptionCursor cursor; !cursor.session.done;) {
-    const auto page = ask_page(runner, cursor, &list_rights_holders);
-    if (!page) return tl::unexpected(page.error());
+    const TRY(page, ask_page(runner, cursor, &list_rights_holders));
     for (const RightsHolder& holder : *page) preview.add(holder);
     if (is_late()) return false;
   }
@@ -208,16 +199,13 @@ std::vector<Json> preview_rows(const RulePreview& preview) {
 }
 
 Result<RowSource> preview_acl(const AdminContext& admin, const Json& arguments) {
-  const auto active = active_rules(admin);
-  if (!active) return tl::unexpected(active.error());
-  const auto draft = compile_draft(*active, arguments);
-  if (!draft) return tl::unexpected(draft.error());
+  const TRY(active, active_rules(admin));
+  const TRY(draft, compile_draft(*active, arguments));
   const auto is_late = [end = std::chrono::steady_clock::now() + kPreviewTimeout] {
     return std::chrono::steady_clock::now() >= end;
   };
   RulePreview preview(*active->access, draft->access, is_late);
-  const auto is_walked = walk_for_preview(admin.runner, preview, is_late);
-  if (!is_walked) return tl::unexpected(is_walked.error());
+  const TRY(is_walked, walk_for_preview(admin.runner, preview, is_late));
   std::vector<Json> rows = preview_rows(preview);
   const bool has_effects = !rows.empty();
   const auto warn = [&rows](const char* text) {
@@ -362,20 +350,16 @@ Result<Json> test_acl(const AdminContext& admin, const Json& arguments) {
   const bool is_valid =
       is_filter ? is_valid_filter(shared ? shared->filter : topic) : is_valid_name(topic);
   if (!is_valid) return failure("'{}' is not a topic{}", topic, is_filter ? " filter." : ".");
-  const auto active = active_rules(admin);
-  if (!active) return tl::unexpected(active.error());
-  auto client = find_tested_client(admin, arguments);
-  if (!client) return tl::unexpected(client.error());
+  const TRY(active, active_rules(admin));
+  TRY(client, find_tested_client(admin, arguments));
   std::optional<DraftRules> draft;
   if (arguments.contains("rules")) {
-    auto compiled = compile_draft(*active, arguments);
-    if (!compiled) return tl::unexpected(compiled.error());
+    TRY(compiled, compile_draft(*active, arguments));
     draft.emplace(std::move(*compiled));
     if (client->listener == 0) client->listener = listener_with(*draft).value_or(0);
   }
   if (const std::string named = text_of(arguments, "listener"); !named.empty()) {
-    const auto listener = find_listener(active->config, named);
-    if (!listener) return tl::unexpected(listener.error());
+    const TRY(listener, find_listener(active->config, named));
     client->listener = *listener;
   }
   const Access& access = draft ? draft->access : *active->access;

@@ -52,8 +52,7 @@ Json alert_channel_row(const AlertChannelStatus& channel) {
 Result<RowSource> list_alerts(const AdminContext& admin, const Json& arguments) {
   const auto channels = ask_core(admin.io, [&admin] { return admin.alerts.channels(); });
   if (!channels) return tl::unexpected(channels.error());
-  const auto page = read_timeline(admin, {.kinds = {timeline::Kind::alert}});
-  if (!page) return tl::unexpected(page.error());
+  const TRY(page, read_timeline(admin, {.kinds = {timeline::Kind::alert}}));
   std::vector<Json> rows;
   for (const AlertChannelStatus& channel : *channels) rows.push_back(alert_channel_row(channel));
   std::size_t left = arguments.value("limit", kRecentAlertsShown);
@@ -78,8 +77,7 @@ Result<ConfigEdits> alert_edits(const ConfigView& view, Json arguments) {
     if (find_option(key) == nullptr) continue;
     const Json& value = argument.value();
     const std::string text = value.is_string() ? value.get<std::string>() : json_text(value);
-    auto one = edit_setting(view.active, *view.own, key, {text});
-    if (!one) return tl::unexpected(std::move(one.error()));
+    TRY(one, edit_setting(view.active, *view.own, key, {text}));
     edits.items.push_back(std::move(one->edits.front()));
   }
   if (edits.items.empty()) return failure("Give at least one option, such as --webhook=URL.");

@@ -84,13 +84,11 @@ std::vector<Json> stopped_bridges(Primary& primary, Instant) {
 }
 
 Result<RowSource> list_bridges(const AdminContext& admin, const Json& arguments) {
-  const auto reports = bridge_reports(admin);
-  if (!reports) return tl::unexpected(reports.error());
+  const TRY(reports, bridge_reports(admin));
   std::vector<Json> rows;
   for (const BridgeReport& one : *reports) rows.push_back(to_json(one));
   if (arguments.value("all", false)) {
-    const auto stopped = ask(admin.runner, stopped_bridges);
-    if (!stopped) return tl::unexpected(stopped.error());
+    const TRY(stopped, ask(admin.runner, stopped_bridges));
     rows.insert(rows.end(), stopped->begin(), stopped->end());
   }
   if (rows.empty())
@@ -132,14 +130,12 @@ using BridgesEditor = std::function<Result<std::string>(const ConfigView&, const
 
 Result<std::vector<Json>> edit_bridges(const AdminContext& admin, const Json& arguments,
                                        BridgesEditor editor) {
-  const auto active = ask(admin.runner, active_bridges_text);
-  if (!active) return tl::unexpected(active.error());
+  const TRY(active, ask(admin.runner, active_bridges_text));
   const auto edit = [rewrite = std::move(editor),
                      running = *active](const ConfigView& view) -> Result<ConfigEdits> {
     if (const std::string note = owner_note(*view.own, kBridgesItem); !note.empty())
       return failure(note);
-    const auto stored = stored_bridges(view, running);
-    if (!stored) return tl::unexpected(stored.error());
+    const TRY(stored, stored_bridges(view, running));
     return rewrite(view, *stored).map([](std::string text) {
       return ConfigEdits{{{std::string(kBridgesItem), make_content(std::move(text))}}};
     });
@@ -170,8 +166,7 @@ Result<RowSource> apply_bridges(const AdminContext& admin, const Json& arguments
 Result<RowSource> set_bridge(const AdminContext& admin, const Json& arguments) {
   const auto edit = [arguments](const ConfigView& view,
                                 const StoredBridges& stored) -> Result<std::string> {
-    const auto draft = bridge_draft_of(view, arguments);
-    if (!draft) return tl::unexpected(draft.error());
+    const TRY(draft, bridge_draft_of(view, arguments));
     const auto old = std::ranges::find(stored.bridges, draft->name, &BridgeSettings::name);
     if (old != stored.bridges.end() && arguments.value("create", false))
       return failure("A bridge with the name '{}' exists already.", draft->name);
@@ -198,8 +193,7 @@ Result<std::vector<BridgeSettings>> bridge_settings(const AdminContext& admin) {
 }
 
 Result<BridgeSettings> find_bridge(const AdminContext& admin, const std::string& name) {
-  auto all = bridge_settings(admin);
-  if (!all) return tl::unexpected(std::move(all.error()));
+  TRY(all, bridge_settings(admin));
   const auto found = std::ranges::find(*all, name, &BridgeSettings::name);
   if (found != all->end()) return std::move(*found);
   std::string names;
@@ -293,8 +287,7 @@ class BridgeTest {
 };
 
 Result<RowSource> test_bridge(const AdminContext& admin, const Json& arguments) {
-  auto settings = find_bridge(admin, text_of(arguments, "name"));
-  if (!settings) return tl::unexpected(std::move(settings.error()));
+  TRY(settings, find_bridge(admin, text_of(arguments, "name")));
   if (arguments.contains("topic"))
     return note_rows(explain_topic(settings->topics, text_of(arguments, "topic")));
   const std::string test_topic = text_of(arguments, "publish");
@@ -318,8 +311,7 @@ Result<RowSource> try_bridge(const AdminContext& admin, const Json& arguments) {
 // ---------------------------------------------------------------- what an operator does
 
 Result<RowSource> show_bridge_settings(const AdminContext& admin, const Json&) {
-  const auto bridges = bridge_settings(admin);
-  if (!bridges) return tl::unexpected(bridges.error());
+  const TRY(bridges, bridge_settings(admin));
   if (bridges->empty()) return note_rows({"# There are no bridges."});
   const std::string text = file_text_of(*bridges);
   std::vector<std::string> lines;
@@ -330,8 +322,7 @@ Result<RowSource> show_bridge_settings(const AdminContext& admin, const Json&) {
 template <bool kPaused>
 Result<Json> set_paused(const AdminContext& admin, const Json& arguments) {
   const std::string name = text_of(arguments, "name");
-  const auto settings = find_bridge(admin, name);
-  if (!settings) return tl::unexpected(settings.error());
+  const TRY(settings, find_bridge(admin, name));
   const auto done = change(admin, [settings](Step& step) {
     const std::string client_id = client_of(*settings);
     prepare_session(step, client_id, local_subscriptions(*settings));
@@ -469,8 +460,7 @@ std::string state_text(const BridgeStatus& status) {
 }
 
 Result<BridgeReport> find_report(const AdminContext& admin, const std::string& name) {
-  auto reports = bridge_reports(admin);
-  if (!reports) return tl::unexpected(reports.error());
+  TRY(reports, bridge_reports(admin));
   for (BridgeReport& one : *reports)
     if (one.status.name == name) return std::move(one);
   return not_primary();
@@ -478,13 +468,10 @@ Result<BridgeReport> find_report(const AdminContext& admin, const std::string& n
 
 Result<Json> show_bridge(const AdminContext& admin, const Json& arguments) {
   const std::string name = text_of(arguments, "name");
-  const auto settings = find_bridge(admin, name);
-  if (!settings) return tl::unexpected(settings.error());
-  const auto before = find_report(admin, name);
-  if (!before) return tl::unexpected(before.error());
+  TRY(settings, find_bridge(admin, name));
+  const TRY(before, find_report(admin, name));
   std::this_thread::sleep_for(kBridgeSampleTime);
-  const auto report = find_report(admin, name);
-  if (!report) return tl::unexpected(report.error());
+  const TRY(report, find_report(admin, name));
   const BridgeStatus& status = report->status;
   Json json = to_json(*report);
   json["text"] = state_text(status);
@@ -517,8 +504,7 @@ Result<Json> show_bridge(const AdminContext& admin, const Json& arguments) {
 }  // namespace
 
 Result<std::vector<BridgeReport>> bridge_reports(const AdminContext& admin) {
-  auto statuses = admin.bridges.status();
-  if (!statuses) return tl::unexpected(statuses.error());
+  TRY(statuses, admin.bridges.status());
   std::vector<BridgeReport> reports;
   for (BridgeStatus& status : *statuses) reports.push_back({std::move(status)});
   if (reports.empty()) return reports;

@@ -43,8 +43,7 @@ Result<ClientFilter> ClientFilter::from(const Json& arguments) {
     filter.network = *network;
   }
   if (!arguments.contains("idle")) return filter;
-  const auto idle = parse_age(arguments.value("idle", std::string()));
-  if (!idle) return tl::unexpected(idle.error());
+  const TRY(idle, parse_age(arguments.value("idle", std::string())));
   filter.idle = *idle;
   return filter;
 }

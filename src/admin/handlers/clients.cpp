@@ -80,8 +80,7 @@ Result<Json> kick_client(const AdminContext& admin, const Json& arguments) {
 
 Result<Json> end_session_of(const AdminContext& admin, const Json& arguments) {
   const std::string client_id = text_of(arguments, "client");
-  const auto report = ask_for_session(admin, client_id);
-  if (!report) return tl::unexpected(report.error());
+  const TRY(report, ask_for_session(admin, client_id));
   const std::size_t count = report->queued_count + report->inflight_count;
   if (auto held = hold_deletion(arguments, count, "queued message")) return *held;
   const auto deleted =
@@ -123,8 +122,7 @@ Result<Json> clear_retained(const AdminContext& admin, const Json& arguments) {
   if (!is_valid_filter(filter)) return failure("'{}' is not a topic filter.", filter);
   // Without a wildcard, the operator has named the only message that is lost.
   if (has_wildcard(filter) || arguments.value("dry_run", false)) {
-    const auto matching = count_matching_retained(admin.runner, filter);
-    if (!matching) return tl::unexpected(matching.error());
+    const TRY(matching, count_matching_retained(admin.runner, filter));
     if (auto held = hold_deletion(arguments, *matching, "retained message")) return *held;
   }
   struct Page {
@@ -151,8 +149,7 @@ Result<Json> purge(const AdminContext& admin, const Json& arguments) {
   std::size_t purged = 0;
   std::size_t page = kOperatePage;
   // Stop at the initial count, so that new messages cannot keep the loop going.
-  const auto report = ask_for_session(admin, client_id);
-  if (!report) return tl::unexpected(report.error());
+  const TRY(report, ask_for_session(admin, client_id));
   if (auto held = hold_deletion(arguments, report->queued_count, "queued message")) return *held;
   while (page == kOperatePage && purged < report->queued_count) {
     const auto next =

@@ -25,8 +25,7 @@ std::string directory_of(const AdminContext& admin) {
 
 Result<std::shared_ptr<DivergedReader>> open_tail(const AdminContext& admin,
                                                   const Json& arguments) {
-  const auto path = diverged_path(directory_of(admin), text_of(arguments, "name"));
-  if (!path) return tl::unexpected(path.error());
+  const TRY(path, diverged_path(directory_of(admin), text_of(arguments, "name")));
   auto reader = std::make_shared<DivergedReader>();
   if (auto opened = reader->open(*path); !opened) return tl::unexpected(opened.error());
   return reader;
@@ -35,8 +34,7 @@ Result<std::shared_ptr<DivergedReader>> open_tail(const AdminContext& admin,
 // ---------------------------------------------------------------- list and show
 
 Result<RowSource> list(const AdminContext& admin, const Json& arguments) {
-  const auto own = diverged_list_rows(directory_of(admin), admin.node_id);
-  if (!own) return tl::unexpected(own.error());
+  const TRY(own, diverged_list_rows(directory_of(admin), admin.node_id));
   const auto theirs = ask_core(admin.io, [&admin] { return admin.diverged.peer_rows(); });
   if (!theirs) return tl::unexpected(theirs.error());
   std::vector<Json> lines;
@@ -56,8 +54,7 @@ std::size_t payload_bytes(const OpenedRecord& record) {
 }
 
 Result<RowSource> show(const AdminContext& admin, const Json& arguments) {
-  auto opened = open_tail(admin, arguments);
-  if (!opened) return tl::unexpected(opened.error());
+  TRY(opened, open_tail(admin, arguments));
   const auto rows_of = std::make_shared<DivergedRows>(arguments.value("messages", false));
   return RowSource([reader = std::move(*opened), rows_of](std::vector<Json>& rows) {
     for (std::size_t bytes = 0; rows.size() < kOperatePage && bytes < kPageBytes;) {
@@ -110,8 +107,7 @@ Result<Json> delete_tail(const AdminContext& admin, const Json& arguments) {
 }
 
 Result<Json> deliver_replayed(const AdminContext& admin, const Json& arguments) {
-  const auto delivery = prepare_delivery(arguments);
-  if (!delivery) return tl::unexpected(delivery.error());
+  const TRY(delivery, prepare_delivery(arguments));
   return change(admin, *delivery);
 }
 

@@ -73,10 +73,8 @@ Json events_note(Instant at, const char* code, std::string text) {
 }
 
 Result<RowSource> list_events(const AdminContext& admin, const Json& arguments) {
-  const auto query = events_query_of(arguments);
-  if (!query) return tl::unexpected(query.error());
-  const auto page = read_timeline(admin, *query);
-  if (!page) return tl::unexpected(page.error());
+  const TRY(query, events_query_of(arguments));
+  const TRY(page, read_timeline(admin, *query));
   std::vector<Json> rows;
   for (std::string& note : gap_notes(admin, *query, *page)) {
     const Instant at = std::max(query->since, page->complete_since);

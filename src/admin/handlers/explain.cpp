@@ -241,8 +241,7 @@ Result<std::vector<HistoryRow>> read_client_rows(const AdminContext& admin,
                                                  const ExplainQuery& query,
                                                  const ClientSnapshot& snapshot,
                                                  SearchRange& range) {
-  auto events = read_events(admin.runner, query, snapshot.cursor, range);
-  if (!events) return tl::unexpected(events.error());
+  TRY(events, read_events(admin.runner, query, snapshot.cursor, range));
   // Before the session was opened, its number may have belonged to another client.
   const bool had_session = snapshot.session && snapshot.session->opened_at <= query.until;
   LogTrail trail(query.client_id, had_session ? snapshot.session_id : SessionId::none,
@@ -250,7 +249,7 @@ Result<std::vector<HistoryRow>> read_client_rows(const AdminContext& admin,
   read_log(*admin.data.store, query, range,
            [&trail](const OpenedRecord& record) { trail.add_record(record); });
   std::vector<HistoryRow> rows = merge(std::move(*events), trail.rows());
-  if (const auto found = find_topics(admin, rows); !found) return tl::unexpected(found.error());
+  TRY(found, find_topics(admin, rows));
   const timeline::Query selection{
       .kinds = {timeline::Kind::connected, timeline::Kind::disconnected, timeline::Kind::refused,
                 timeline::Kind::denied, timeline::Kind::dropped},
@@ -268,8 +267,7 @@ Result<std::vector<HistoryRow>> read_client_rows(const AdminContext& admin,
 // Returns the topic's events as read_client_rows() returns those of a client.
 Result<TopicRows> read_topic_rows(const AdminContext& admin, const ExplainQuery& query,
                                   SearchRange& range) {
-  auto ring = topic_events(admin.runner, query);
-  if (!ring) return tl::unexpected(ring.error());
+  TRY(ring, topic_events(admin.runner, query));
   TopicTrail trail(query.topic, query.rows_max + 1);
   read_log(*admin.data.store, query, range,
            [&trail](const OpenedRecord& record) { trail.add_record(record); });
@@ -292,8 +290,7 @@ Result<TopicRows> read_topic_rows(const AdminContext& admin, const ExplainQuery&
 
 // Returns the time of the topic's last message in the History, or zero.
 Result<Instant> last_published(Runner& runner, const std::string& topic, std::size_t rows_max) {
-  const auto events = topic_events(runner, {{}, topic, {}, Instant::never(), rows_max});
-  if (!events) return tl::unexpected(events.error());
+  const TRY(events, topic_events(runner, {{}, topic, {}, Instant::never(), rows_max}));
   for (const History::TopicRow& one : *events)
     if (one.row.kind == HistoryKind::publish_in) return one.row.at;
   return Instant();
@@ -316,8 +313,7 @@ Result<ExplainQuery> parse_query(const Json& arguments) {
     return failure("'{}' is not a topic name.", query.topic);
   if (query.client_id.empty() && query.topic.empty())
     return failure("Name a client, or a topic with --topic, or both.");
-  const auto period = period_of(arguments);
-  if (!period) return tl::unexpected(period.error());
+  const TRY(period, period_of(arguments));
   if (period->since != Instant()) query.since = log_time(period->since);
   if (!period->until.is_never()) query.until = log_time(period->until);
   return query;
@@ -391,8 +387,7 @@ Result<FoundFilters> subscriptions_for(Runner& runner, const ExplainQuery& query
   FoundFilters found;
   SubscriptionCursor cursor;
   while (!cursor.session.done) {
-    auto page = next_subscriptions(runner, query, cursor);
-    if (!page) return tl::unexpected(page.error());
+    TRY(page, next_subscriptions(runner, query, cursor));
     for (SubscriptionReport& one : *page) {
       const std::string_view filter = inner_filter(one.filter);
       const NearMiss miss = near_miss(filter, query.topic);
@@ -420,8 +415,7 @@ Result<TopicSubscriptions> subscriptions_of(Runner& runner, const std::string& t
   TopicSubscriptions found;
   SubscriptionCursor cursor;
   for (std::size_t pages = 0; pages < kSearchedPagesMax && !cursor.session.done; ++pages) {
-    const auto page = ask_page(runner, cursor, &tandemq::list_subscriptions);
-    if (!page) return tl::unexpected(page.error());
+    const TRY(page, ask_page(runner, cursor, &tandemq::list_subscriptions));
     for (const SubscriptionReport& one : *page) {
       const std::string_view filter = inner_filter(one.filter);
       const NearMiss miss = near_miss(filter, topic);
@@ -472,15 +466,12 @@ std::vector<std::string> denial_notes(const std::vector<timeline::Entry>& denial
 
 Result<std::vector<Json>> explain_for_topic(const AdminContext& admin, const ExplainQuery& query) {
   SearchRange range;
-  const auto past = read_topic_rows(admin, query, range);
-  if (!past) return tl::unexpected(past.error());
+  const TRY(past, read_topic_rows(admin, query, range));
   const HistoryRow* last = nullptr;
   for (const HistoryRow& row : past->rows)
     if (row.kind == HistoryKind::publish_in) last = &row;
-  const auto subscribed = subscriptions_of(admin.runner, query.topic);
-  if (!subscribed) return tl::unexpected(subscribed.error());
-  const auto wills = will_notes(admin.runner, query);
-  if (!wills) return tl::unexpected(wills.error());
+  const TRY(subscribed, subscriptions_of(admin.runner, query.topic));
+  const TRY(wills, will_notes(admin.runner, query));
   std::vector<std::string> notes;
   if (last != nullptr) {
     notes.push_back(fmt::format("Published last at {}{}.", show_log_time(last->at.ms),
@@ -517,11 +508,9 @@ Result<std::vector<Json>> explain_for_topic(const AdminContext& admin, const Exp
 Result<std::vector<std::string>> topic_notes(Runner& runner, const ExplainQuery& query,
                                              const ClientSnapshot& snapshot,
                                              const std::vector<HistoryRow>& rows) {
-  const auto filters = subscriptions_for(runner, query);
-  if (!filters) return tl::unexpected(filters.error());
+  const TRY(filters, subscriptions_for(runner, query));
   auto notes = explain_subscriptions(snapshot, query.topic, filters->matching, filters->near);
-  const auto past = last_published(runner, query.topic, query.rows_max);
-  if (!past) return tl::unexpected(past.error());
+  const TRY(past, last_published(runner, query.topic, query.rows_max));
   const auto late = explain_late_subscription(snapshot, rows, query.topic, filters->matching, *past,
                                               show_log_time);
   if (late) notes.push_back(*late);
@@ -534,14 +523,12 @@ Result<std::vector<std::string>> missed_topics(Runner& runner, const ExplainQuer
                                                const std::vector<HistoryRow>& rows) {
   constexpr std::size_t kSubscriptionsMax = 5;
   SubscriptionCursor cursor;
-  const auto page = next_subscriptions(runner, query, cursor);
-  if (!page) return tl::unexpected(page.error());
+  const TRY(page, next_subscriptions(runner, query, cursor));
   std::vector<std::string> notes;
   if (!cursor.session.done || page->size() > kSubscriptionsMax) return notes;
   for (const SubscriptionReport& one : *page) {
     if (!is_valid_name(one.filter)) continue;  // It has a wildcard.
-    const auto past = last_published(runner, one.filter, query.rows_max);
-    if (!past) return tl::unexpected(past.error());
+    const TRY(past, last_published(runner, one.filter, query.rows_max));
     const auto late =
         explain_late_subscription(snapshot, rows, one.filter, {one}, *past, show_log_time);
     if (late) notes.push_back(*late);
@@ -634,8 +621,7 @@ Result<std::vector<Json>> explain_for_client(const AdminContext& admin, const Ex
   });
   if (!snapshot) return tl::unexpected(snapshot.error());
   SearchRange range;
-  auto found = read_client_rows(admin, query, *snapshot, range);
-  if (!found) return tl::unexpected(found.error());
+  TRY(found, read_client_rows(admin, query, *snapshot, range));
   std::vector<HistoryRow>& rows = *found;
   std::erase_if(snapshot->problems, [&query](const Problem& problem) {
     return problem.since > query.until || (problem.resolved && problem.last < query.since);
@@ -647,12 +633,10 @@ Result<std::vector<Json>> explain_for_client(const AdminContext& admin, const Ex
     notes.front() = address_note(admin.runner, query.client_id);
   for (std::string& note : incident_notes(admin, query, *snapshot, range))
     notes.push_back(std::move(note));
-  auto more = query.topic.empty() ? missed_topics(admin.runner, query, *snapshot, rows)
-                                  : topic_notes(admin.runner, query, *snapshot, rows);
-  if (!more) return tl::unexpected(more.error());
+  TRY(more, query.topic.empty() ? missed_topics(admin.runner, query, *snapshot, rows)
+                                : topic_notes(admin.runner, query, *snapshot, rows));
   std::move(more->begin(), more->end(), std::back_inserter(notes));
-  const auto wills = will_notes(admin.runner, query);
-  if (!wills) return tl::unexpected(wills.error());
+  const TRY(wills, will_notes(admin.runner, query));
   notes.insert(notes.end(), wills->begin(), wills->end());
   std::erase_if(rows, [&](const HistoryRow& row) {
     return !query.topic.empty() && !concerns(row, query.topic);
@@ -667,11 +651,9 @@ Result<std::vector<Json>> explain_for_client(const AdminContext& admin, const Ex
 }
 
 Result<RowSource> explain(const AdminContext& admin, const Json& arguments) {
-  const auto query = parse_query(arguments);
-  if (!query) return tl::unexpected(query.error());
-  auto lines = query->client_id.empty() ? explain_for_topic(admin, *query)
-                                        : explain_for_client(admin, *query);
-  if (!lines) return tl::unexpected(lines.error());
+  const TRY(query, parse_query(arguments));
+  TRY(lines, query->client_id.empty() ? explain_for_topic(admin, *query)
+                                      : explain_for_client(admin, *query));
   if (arguments.value("limit", kDefaultRows) == 0)
     std::erase_if(*lines, [](const Json& line) { return !line.contains("note"); });
   return single_page(std::move(*lines));

@@ -105,8 +105,7 @@ Result<Config> current_config(const AdminContext& admin) {
 Result<ConnectedUsers> count_connected_users(Runner& runner) {
   ConnectedUsers counts;
   for (SessionCursor cursor; !cursor.done;) {
-    auto users = ask_page(runner, cursor, list_connected_users);
-    if (!users) return tl::unexpected(std::move(users.error()));
+    TRY(users, ask_page(runner, cursor, list_connected_users));
     for (std::string& user : *users) ++counts[std::move(user)];
   }
   return counts;

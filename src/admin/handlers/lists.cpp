@@ -203,8 +203,7 @@ Result<RowSource> list_sessions(const AdminContext& admin, const Json& arguments
 Result<RowSource> list_queues(const AdminContext& admin, const Json& arguments) {
   auto wanted = ClientFilter::from(arguments);
   if (wanted && !wanted->address.empty()) {
-    const auto visits = read_last_visits(admin);
-    if (!visits) return tl::unexpected(visits.error());
+    const TRY(visits, read_last_visits(admin));
     wanted->visits = *visits;
   }
   const auto match = [](const BrokerContext& context, SessionCursor& cursor,
@@ -267,8 +266,7 @@ Result<RowSource> list_devices(const AdminContext& admin, const Json& arguments)
   };
   if (arguments.value("reverse", false) && !arguments.contains("sort"))
     return failure("--reverse needs --sort.");
-  const auto visits = read_last_visits(admin);
-  if (!visits) return tl::unexpected(visits.error());
+  const TRY(visits, read_last_visits(admin));
   const auto list = [known = *visits](const BrokerContext& context, DeviceCursor& cursor) {
     return tandemq::list_devices(context, *known, cursor);
   };
@@ -278,8 +276,7 @@ Result<RowSource> list_devices(const AdminContext& admin, const Json& arguments)
 // Returns a row for each client whose id contains `text`, and that was refused or whose session has
 // ended.
 Result<std::vector<Json>> find_visitors(const AdminContext& admin, const std::string& text) {
-  const auto visits = read_last_visits(admin);
-  if (!visits) return tl::unexpected(visits.error());
+  const TRY(visits, read_last_visits(admin));
   const auto found = std::make_shared<std::vector<std::string>>();
   for (const auto& [id, visit] : **visits)
     if (has_text(id, text)) found->push_back(id);
@@ -307,8 +304,7 @@ std::vector<TrafficReport> unretained_topics(const BrokerContext& context, Sessi
 // Lists matching clients, online or not, and then matching topics.
 Result<RowSource> find_names(const AdminContext& admin, const Json& arguments) {
   const std::string text = text_of(arguments, "text");
-  const auto past = find_visitors(admin, text);
-  if (!past) return tl::unexpected(past.error());
+  const TRY(past, find_visitors(admin, text));
   std::vector<RowSource> sources = {
       pages<SessionCursor>(
           admin.runner, UINT64_MAX, &tandemq::list_sessions,
@@ -400,8 +396,7 @@ RowSource follow_drops(const AdminContext& admin, timeline::Query query, std::ui
 
 Result<RowSource> list_drops(const AdminContext& admin, const Json& arguments) {
   constexpr std::size_t kDropRowsMax = 100'000;
-  auto query = period_of(arguments);
-  if (!query) return tl::unexpected(query.error());
+  TRY(query, period_of(arguments));
   query->kinds = {timeline::Kind::dropped};
   if (const std::string client = text_of(arguments, "client"); !client.empty())
     query->subject = excerpt(client);
@@ -411,8 +406,7 @@ Result<RowSource> list_drops(const AdminContext& admin, const Json& arguments) {
   }
   if (arguments.value("follow", false)) return follow_drops(admin, *query, limit_of(arguments));
   query->limit = std::min(arguments.value("limit", query->limit), kDropRowsMax);
-  const auto page = read_timeline(admin, *query);
-  if (!page) return tl::unexpected(page.error());
+  const TRY(page, read_timeline(admin, *query));
   std::vector<Json> rows;
   for (const timeline::Entry& entry : sum_drop_runs(page->entries))
     rows.push_back(drop_json(entry, rows.size() + 1));

@@ -42,8 +42,7 @@ Result<Json> show_status(const AdminContext& admin, const Json&) {
   Json status{{"version", kVersion}};
   status.update(*replication);
   if (status["role"] == "primary") {
-    const auto seen = ask_between_pages(admin, &inspect_status);
-    if (!seen) return tl::unexpected(seen.error());
+    const TRY(seen, ask_between_pages(admin, &inspect_status));
     status.update(to_json(*seen));
   }
   if (const auto config = current_config(admin)) {
@@ -79,8 +78,7 @@ Result<std::deque<timeline::Sample>> read_samples(const AdminContext& admin,
                                                   const timeline::Query& period) {
   std::deque<timeline::Sample> samples;
   for (timeline::Query query{period.since, period.until, {timeline::Kind::sample}};;) {
-    const auto page = admin.timeline_service.query(query);
-    if (!page) return tl::unexpected(page.error());
+    const TRY(page, admin.timeline_service.query(query));
     for (const timeline::Entry& entry : page->entries)
       for (const timeline::Sample& sample : timeline::samples_of(entry))
         if (sample.at >= period.since && sample.at <= period.until) samples.push_back(sample);
@@ -93,16 +91,14 @@ Result<std::deque<timeline::Sample>> read_samples(const AdminContext& admin,
 Result<RowSource> list_samples(const AdminContext& admin, const Json& arguments) {
   constexpr std::uint32_t kMinutes = 60;
   constexpr std::uint32_t kRows = 30;
-  auto period = period_of(arguments);
-  if (!period) return tl::unexpected(period.error());
+  TRY(period, period_of(arguments));
   const Minutes length(arguments.value("minutes", kMinutes));
   if (!arguments.contains("since")) {
     period->since = std::min(period->until, admin.clock.wall()) - length;
   } else if (arguments.contains("minutes")) {
     period->until = std::min(period->until, period->since + length);
   }
-  auto samples = read_samples(admin, *period);
-  if (!samples) return tl::unexpected(samples.error());
+  TRY(samples, read_samples(admin, *period));
   if (const std::string problem = admin.timeline_service.problem();
       samples->empty() && !problem.empty())
     return failure("The timeline has no samples for this period. " + problem);

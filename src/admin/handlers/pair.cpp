@@ -120,8 +120,7 @@ Result<Json> leave_witness(const AdminContext& admin, const Json&) {
 // The broker may not change its own settings, so it creates a file that
 // tandemq-witness-change.path waits for.
 Result<Json> request_witness(const AdminContext& admin, const Json& arguments) {
-  const auto config = current_config(admin);
-  if (!config) return tl::unexpected(config.error());
+  const TRY(config, current_config(admin));
   if (!is_in_pair(*config)) return failure("This machine is not a node of a pair.");
   const std::string address = text_of(arguments, "address");
   if (const auto parsed = parse_witness_address(address); !parsed && !address.empty())

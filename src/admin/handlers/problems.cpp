@@ -108,13 +108,11 @@ Result<RowSource> list_problems_of_period(const AdminContext& admin, const Json&
                                           const ProblemFilter& filter) {
   constexpr std::size_t kProblemEntriesMax = 100'000;
   if (arguments.value("follow", false)) return failure("--follow takes no --since or --until.");
-  const Result<timeline::Query> period = period_of(arguments);
-  if (!period) return tl::unexpected(period.error());
+  const TRY(period, period_of(arguments));
   timeline::Query query;
   query.kinds = {timeline::Kind::problem, timeline::Kind::resolved, timeline::Kind::role};
   query.limit = kProblemEntriesMax;
-  const Result<timeline::Page> page = read_timeline(admin, query);
-  if (!page) return tl::unexpected(page.error());
+  const TRY(page, read_timeline(admin, query));
   const auto current = ask_notes(admin, [&admin](const ClientNotes& notes, Instant) {
     const PeerStatus peer = admin.pair != nullptr ? admin.pair->status().peer : PeerStatus();
     return std::pair(notes.problems.list(), peer.role == "unknown" ? std::string() : peer.node);

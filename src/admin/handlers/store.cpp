@@ -363,8 +363,7 @@ class BackupDownloads {
           "backup from the primary.");
     });
     if (!low_bytes) return tl::unexpected(low_bytes.error());
-    if (auto room = check_room_for_copy(admin.data_dir, *low_bytes); !room)
-      return tl::unexpected(std::move(room.error()));
+    TRY(room, check_room_for_copy(admin.data_dir, *low_bytes));
     std::shared_ptr<BackupDownload> last;  // Outlives the lock, because its destructor may block.
     const std::lock_guard lock(mutex_);
     last = current_.lock();

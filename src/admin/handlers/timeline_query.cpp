@@ -83,8 +83,7 @@ Result<std::shared_ptr<LastVisits>> read_last_visits(const AdminContext& admin) 
   query.kinds = {timeline::Kind::connected, timeline::Kind::disconnected, timeline::Kind::refused};
   query.limit = kVisitorsMin * query.kinds.size();
   query.newest_of_each = true;
-  auto page = read_timeline(admin, query);
-  if (!page) return tl::unexpected(page.error());
+  TRY(page, read_timeline(admin, query));
   return std::make_shared<LastVisits>(last_visits(in_log_time(std::move(page->entries))));
 }
 

@@ -30,8 +30,7 @@ std::optional<std::uint16_t> port_argument(const Json& arguments) {
 }
 
 Result<RowSource> list_certificates(const AdminContext& admin, const Json&) {
-  const auto config = current_config(admin);
-  if (!config) return tl::unexpected(config.error());
+  const TRY(config, current_config(admin));
   auto rows = ask_core(admin.io, [&admin] { return admin.certificates.rows(); });
   if (!rows) return tl::unexpected(std::move(rows.error()));
   const std::vector<ItemFile> files = item_files(*config);
@@ -109,8 +108,7 @@ Result<std::vector<std::string>> harm_to_tls_clients(const ConfigView& view,
 
 Result<PemFiles> uploaded_files(const Json& arguments) {
   PemFiles files{text_of(arguments, "cert_pem"), text_of(arguments, "key_pem")};
-  const auto pkcs12 = get_payload(arguments, "pkcs12");
-  if (!pkcs12) return tl::unexpected(pkcs12.error());
+  const TRY(pkcs12, get_payload(arguments, "pkcs12"));
   if (std::max({files.cert.size(), files.key.size(), pkcs12->size()}) > kUploadedPemMax)
     return failure("A certificate or a key cannot be larger than 1 MB.");
   if (pkcs12->empty()) return files;
@@ -130,8 +128,7 @@ Result<RowSource> replace_certificate(const AdminContext& admin, const Json& arg
   const auto editor =
       [chain = only_certificates(cert), key, notes = *warnings,
        port = port_argument(arguments)](const ConfigView& view) -> Result<ConfigEdits> {
-    const auto edits = certificate_edits(view.active, chain, key, port);
-    if (!edits) return tl::unexpected(edits.error());
+    const TRY(edits, certificate_edits(view.active, chain, key, port));
     return harm_to_tls_clients(view, *edits).map([&](const std::vector<std::string>& harm) {
       return ConfigEdits{*edits, notes, harm};
     });

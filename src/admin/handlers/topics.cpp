@@ -182,8 +182,7 @@ Result<WatchedView> open_topic_view(Runner& runner, const std::vector<std::strin
       return failure("A branch can have at most {} bytes.", kExcerptMax);
     watch.branches.emplace_back(branch_of_start(start));
   }
-  auto scope = TopicWatchScope::begin(runner, std::move(watch));
-  if (!scope) return tl::unexpected(scope.error());
+  TRY(scope, TopicWatchScope::begin(runner, std::move(watch)));
   return WatchedView{runner, std::move(*scope),
                      std::make_shared<TopicView>(starts, limit, with_values)};
 }
@@ -194,8 +193,7 @@ Result<RowSource> list_topics(const AdminContext& admin, const Json& arguments) 
   if (!start.empty() && !start.ends_with('/')) start += '/';
   const std::uint64_t limit = std::min(arguments.value("limit", kDefaultChildren), kChildrenMax);
   // One more, because the root's $SYS is left out.
-  auto watched = open_topic_view(admin.runner, {start}, limit + 1, false);
-  if (!watched) return tl::unexpected(watched.error());
+  TRY(watched, open_topic_view(admin.runner, {start}, limit + 1, false));
   if (limit == 0) return single_page({});
   return RowSource([watched = std::move(*watched), pace = PollPace(), is_first = true, limit,
                     is_limit_known = limit == arguments.value("limit", std::uint64_t{0}),
@@ -223,8 +221,7 @@ Result<RowSource> list_topics(const AdminContext& admin, const Json& arguments) 
 
 Result<RowSource> stream_topic_tree(Runner& runner, const Json& arguments, bool with_values) {
   const auto starts = arguments.value("start", std::vector<std::string>{""});
-  auto watched = open_topic_view(runner, starts, kDefaultChildren, with_values);
-  if (!watched) return tl::unexpected(watched.error());
+  TRY(watched, open_topic_view(runner, starts, kDefaultChildren, with_values));
   return RowSource([watched = std::move(*watched), pace = PollPace(),
                     left_out = std::optional<bool>()](std::vector<Json>& rows) mutable {
     if (!pace.await()) return true;
@@ -297,8 +294,7 @@ Result<RowSource> follow_topic(const AdminContext& admin, const Json& arguments)
   const std::string topic = text_of(arguments, "topic");
   if (topic.find_first_of("+#") != std::string::npos)
     return failure("TOPIC cannot contain + or #. Its subtopics are always included.");
-  auto scope = TopicWatchScope::begin(admin.runner, {{}, TopicTap(topic)});
-  if (!scope) return tl::unexpected(scope.error());
+  TRY(scope, TopicWatchScope::begin(admin.runner, {{}, TopicTap(topic)}));
   return RowSource([&admin, scope = std::move(*scope), pace = PollPace(), has_skipped = false,
                     has_retained = std::optional<bool>()](std::vector<Json>& rows) mutable {
     if (!pace.await()) return true;
@@ -327,8 +323,7 @@ Result<RowSource> follow_topic(const AdminContext& admin, const Json& arguments)
 Result<std::vector<TrafficReport>> read_traffic(Runner& runner, bool topics) {
   std::vector<TrafficReport> all;
   for (SessionCursor cursor; !cursor.done;) {
-    auto page = ask_page(runner, cursor, topics ? list_topic_traffic : list_traffic);
-    if (!page) return tl::unexpected(page.error());
+    TRY(page, ask_page(runner, cursor, topics ? list_topic_traffic : list_traffic));
     std::move(page->begin(), page->end(), std::back_inserter(all));
   }
   return all;
@@ -354,8 +349,7 @@ Result<RowSource> show_top(const AdminContext& admin, const Json& arguments) {
   const auto measure = [held = *scope, topics, &runner = admin.runner] {
     return read_traffic(runner, topics);
   };
-  auto before = measure();
-  if (!before) return tl::unexpected(before.error());
+  TRY(before, measure());
   return RowSource([measure, topics, before = std::move(*before),
                     limit = arguments.value("limit", kDefaultTopCount),
                     follow = arguments.value("follow", false),

@@ -77,8 +77,7 @@ Result<RowSource> export_lines(const AdminContext& admin, const Json& arguments)
 Result<Json> import_lines(const AdminContext& admin,
                           const std::shared_ptr<ImportCoordinator>& imports,
                           const Json& arguments) {
-  auto read = parse_import_page(arguments, Milliseconds(-wall_ms(0)));
-  if (!read) return tl::unexpected(std::move(read.error()));
+  TRY(read, parse_import_page(arguments, Milliseconds(-wall_ms(0))));
   const auto page = std::make_shared<const ImportPage>(std::move(*read));
   return change(admin, [imports, page](Step& step) { return imports->apply(step, *page); })
       .map([&](auto taken) { return to_json(*page, std::move(taken)); });

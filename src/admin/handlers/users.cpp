@@ -44,12 +44,9 @@ RowSource user_pages(std::vector<PasswordUser> all, Result<ConnectedUsers> count
 }
 
 Result<RowSource> list_users(const AdminContext& admin, const Json& arguments) {
-  const auto view = read_config(admin);
-  if (!view) return tl::unexpected(view.error());
-  const auto name = choose_user_item(view->active, text_of(arguments, "item"));
-  if (!name) return tl::unexpected(name.error());
-  const auto content = view->item(*name);
-  if (!content) return tl::unexpected(content.error());
+  const TRY(view, read_config(admin));
+  const TRY(name, choose_user_item(view->active, text_of(arguments, "item")));
+  const TRY(content, view->item(*name));
   const bool only_connected = arguments.value("connected", false);
   Result<ConnectedUsers> counts;
   if (only_connected || arguments.value("limit", std::size_t{1}) > 0)
@@ -82,14 +79,11 @@ Result<std::vector<Json>> edit_users(const AdminContext& admin, const Json& argu
                                      UserFileEditor editor, std::vector<std::string> notes = {}) {
   const auto edit_item = [wanted = text_of(arguments, "item"), edit = std::move(editor),
                           lines = std::move(notes)](const ConfigView& view) -> Result<ConfigEdits> {
-    const auto name = choose_user_item(view.active, wanted);
-    if (!name) return tl::unexpected(name.error());
+    const TRY(name, choose_user_item(view.active, wanted));
     if (std::string note = owner_note(*view.own, *name); !note.empty())
       return failure(std::move(note));
-    const auto old = view.item(*name);
-    if (!old) return tl::unexpected(old.error());
-    auto text = edit(*old ? std::string_view(**old) : std::string_view());
-    if (!text) return tl::unexpected(std::move(text.error()));
+    const TRY(old, view.item(*name));
+    TRY(text, edit(*old ? std::string_view(**old) : std::string_view()));
     ConfigEdits edits{{{*name, make_content(std::move(*text))}}, lines};
     if (!*old) std::ranges::copy(first_user_notes(view.active), std::back_inserter(edits.notes));
     return edits;
@@ -144,10 +138,8 @@ UserFileEditor adding_users(UserLines all, const Json& arguments) {
 
 Result<RowSource> generate_passwords(const AdminContext& admin, const Json& arguments) {
   const auto users = arguments.value("user", std::vector<std::string>());
-  auto generated = generate_users(users, random_for_users());
-  if (!generated) return tl::unexpected(std::move(generated.error()));
-  auto changes = edit_users(admin, arguments, adding_users(std::move(generated->lines), arguments));
-  if (!changes) return tl::unexpected(std::move(changes.error()));
+  TRY(generated, generate_users(users, random_for_users()));
+  TRY(changes, edit_users(admin, arguments, adding_users(std::move(generated->lines), arguments)));
   std::vector<Json> rows;
   if (!arguments.value("dry_run", false))
     for (std::size_t i = 0; i < users.size(); ++i)

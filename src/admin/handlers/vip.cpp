@@ -54,12 +54,10 @@ Result<Json> describe_vip(const std::string& vip, const Config& config) {
 }
 
 Result<RowSource> list_vips(const AdminContext& admin, const Json&) {
-  const auto config = current_config(admin);
-  if (!config) return tl::unexpected(config.error());
+  const TRY(config, current_config(admin));
   std::vector<Json> rows;
   for (const std::string& vip : vip_addresses(config->failover.vip_address)) {
-    auto row = describe_vip(vip, *config);
-    if (!row) return tl::unexpected(std::move(row.error()));
+    TRY(row, describe_vip(vip, *config));
     rows.push_back(std::move(*row));
   }
   return single_page(std::move(rows));

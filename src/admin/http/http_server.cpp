@@ -32,8 +32,7 @@ constexpr const char* kIndex =
     "tandemq: /metrics /health/live /health/ready /health/primary /status\n";
 
 Result<SocketAddress> resolve(const std::string& text) {
-  auto parsed = parse_host_port(text);
-  if (!parsed) return tl::unexpected(std::move(parsed.error()));
+  TRY(parsed, parse_host_port(text));
   if (parsed->host == "localhost") parsed->host = "127.0.0.1";
   const auto address = parse_ip_address(parsed->host);
   if (!address) return failure("'{}': HOST is not an IP address", text);

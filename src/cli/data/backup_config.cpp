@@ -42,8 +42,7 @@ Result<void> save_path(const std::string& name, int depth, SavedFiles& files) {
   const std::string path = "/" + name;
   if (depth > kConfigDepthMax) return failure("'{}' is nested too deeply.", path);
   const OwnedPath owned(path);
-  const auto pinned = owned.for_root();
-  if (!pinned) return tl::unexpected(pinned.error());
+  const TRY(pinned, owned.for_root());
   struct stat file = {};
   if (::stat(pinned->c_str(), &file) != 0)
     return failure("{} cannot be read: {}", path, std::strerror(errno));
@@ -118,8 +117,7 @@ Result<void> exchange_config(const std::string& other) {
 Result<SavedFiles> read_config_directory() {
   SavedFiles files;
   if (::access(kConfigDirectory, F_OK) != 0 && errno == ENOENT) return files;
-  if (auto saved = save_path(std::string(kSavedConfig), 0, files); !saved)
-    return tl::unexpected(saved.error());
+  TRY(saved, save_path(std::string(kSavedConfig), 0, files));
   return files;
 }
 

@@ -52,8 +52,7 @@ Result<OpenedBackup> open_backup(const std::string& path) {
   std::error_code ignored;  // Opening reports the error.
   if (fs::is_directory(path, ignored)) return OpenedBackup{path};
   const OwnedPath owned(path);
-  const auto pinned = owned.for_root();
-  if (!pinned) return tl::unexpected(pinned.error());
+  const TRY(pinned, owned.for_root());
   const int descriptor = ::open(pinned->c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   std::FILE* const file = descriptor < 0 ? nullptr : ::fdopen(descriptor, "rb");
   if (file == nullptr) return failure("{} cannot be read: {}.", path, std::strerror(errno));
@@ -83,8 +82,7 @@ Result<RestoreRequest> restore_order_of(const Json& arguments, const OpenedBacku
   if (order.timeline != 0 && order.archive.empty())
     return failure("--timeline needs --archive, the directory of archived WAL segments.");
   if (arguments.contains("until")) {
-    const auto until = parse_time(text_of(arguments, "until"));
-    if (!until) return tl::unexpected(until.error());
+    const TRY(until, parse_time(text_of(arguments, "until")));
     if (order.archive.empty())
       return failure("--until needs --archive, the directory of archived WAL segments.");
     order.until = *until;
@@ -113,8 +111,7 @@ Result<void> check_own_address(const Config& config) {
   if (!listen || !same_address(listen->host, listen->host) ||  // The host is a name.
       listen->host == "0.0.0.0" || listen->host == "::" || is_loopback(listen->host))
     return {};
-  const auto addresses = network_addresses();
-  if (!addresses) return tl::unexpected(addresses.error());
+  const TRY(addresses, network_addresses());
   if (is_among(*addresses, listen->host)) return {};
   return failure(
       "Node {} has the address {}, which this machine lacks. Give the machine that address, or "
@@ -152,7 +149,7 @@ class MachineRestore {
           "Without --data-dir a restore needs root and the package of tandemq: it writes to "
           "/etc/tandemq and restarts the service.");
     broker_ = {user->pw_uid, user->pw_gid};
-    if (auto chosen = choose_config(); !chosen) return tl::unexpected(chosen.error());
+    TRY(chosen, choose_config());
     const auto status = client.ask("status");
     const bool was_unused = status && is_unused_broker(*status);
     if (status && !was_unused && !order_.replace)
@@ -178,8 +175,7 @@ class MachineRestore {
   Result<void> choose_config() {
     if (backup_.file) {
       progress_("verifying " + backup_.path);
-      auto contents = backup_.read("");
-      if (!contents) return tl::unexpected(contents.error());
+      TRY(contents, backup_.read(""));
       saved_ = std::move(contents->config);
     }
     if (saved_.empty() && choice_ != "current")
@@ -208,8 +204,7 @@ class MachineRestore {
 
   Result<Restored> replace() {
     if (!saved_.empty()) {
-      const auto old = replace_config_directory(saved_, order_.now);
-      if (!old) return tl::unexpected(old.error());
+      const TRY(old, replace_config_directory(saved_, order_.now));
       old_config_ = *old;
     }
     const LoadedConfig loaded = load_config(kConfigFile, {});
@@ -272,10 +267,8 @@ Result<Json> restore_from_backup(const AdminClient& client, const Json& argument
                                  const OnProgress& progress) {
   if (text_of(arguments, "file") == "-" && !arguments.contains("data_dir"))
     return failure("A restore from the standard input needs --data-dir.");
-  const auto backup = open_backup(text_of(arguments, "file"));
-  if (!backup) return tl::unexpected(backup.error());
-  const auto order = restore_order_of(arguments, *backup, now);
-  if (!order) return tl::unexpected(order.error());
+  const TRY(backup, open_backup(text_of(arguments, "file")));
+  const TRY(order, restore_order_of(arguments, *backup, now));
   if (!arguments.contains("data_dir"))
     return MachineRestore(*backup, *order, text_of(arguments, "config"), progress).run(client);
   if (arguments.contains("config"))

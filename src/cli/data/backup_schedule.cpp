@@ -36,8 +36,7 @@ bool has_schedule() {
 Result<Json> read_schedule() {
   if (!has_schedule())
     return failure("No backup is scheduled on this machine: run 'tandemqctl backup schedule DIR'.");
-  const auto text = read_file(kScheduleFile);
-  if (!text) return tl::unexpected(text.error());
+  const TRY(text, read_file(kScheduleFile));
   const Json schedule = parse_json(*text).value_or(Json());
   for (const char* const key : {"directory", "keep"})
     if (!schedule.contains(key) || !schedule[key].is_string())
@@ -103,8 +102,7 @@ Result<void> check_current(const AdminClient& client) {
 Result<std::size_t> prune(const std::string& path, const std::string& node,
                           const std::string& newest, const Retention& retention) {
   const OwnedPath directory(path);
-  const auto pinned = directory.for_root();
-  if (!pinned) return tl::unexpected(pinned.error());
+  const TRY(pinned, directory.for_root());
   const auto failed = [&](const std::string& reason) {
     return failure("{} is complete, but old backups in {} cannot be deleted: {}", newest, path,
                    reason);
@@ -120,21 +118,19 @@ Result<std::size_t> prune(const std::string& path, const std::string& node,
 
 Result<Json> back_up_and_prune(const AdminClient& client, const Json& schedule,
                                const std::string& node, Instant now, const OnProgress& progress) {
-  const auto retention = parse_retention(text_of(schedule, "keep"));
-  if (!retention) return tl::unexpected(retention.error());
+  const TRY(retention, parse_retention(text_of(schedule, "keep")));
   const std::string directory = text_of(schedule, "directory");
   if (::access(fmt::format("{}/{}", directory, kBackupMarker).c_str(), F_OK) != 0)
     return failure(
         "{} lacks the file {}: mount the directory, or run 'tandemqctl backup schedule' with it "
         "again.",
         directory, kBackupMarker);
-  if (auto current = check_current(client); !current) return tl::unexpected(current.error());
+  TRY(current, check_current(client));
   const std::string name = backup_name(node, now);
   auto record =
       create_backup_file(client, fmt::format("{}/{}", directory, name), true, now, progress);
   if (!record) return failure(record.error().text);
-  const auto deleted = prune(directory, node, name, *retention);
-  if (!deleted) return tl::unexpected(deleted.error());
+  const TRY(deleted, prune(directory, node, name, *retention));
   (*record)["deleted"] = *deleted;
   return *record;
 }
@@ -147,7 +143,7 @@ Result<Json> schedule_backups(const Json& arguments, Instant now) {
   if (sets ? removes : arguments.contains("keep"))
     return failure("--keep needs DIRECTORY, and --off excludes both.");
   if (!sets && !removes) return read_schedule();
-  if (auto root = check_root(); !root) return tl::unexpected(root.error());
+  TRY(root, check_root());
   const std::string data_dir = read_settings(kConfigFile).config.data_dir;
   if (sets) return set_schedule(arguments, data_dir, now).and_then(read_schedule);
   ConfigFiles files;

@@ -29,8 +29,7 @@ Result<void> ImportSender::send_page(bool last) {
   if (on_conflict_ == ExistingSession::replace) arguments["replace"] = true;
   if (on_conflict_ == ExistingSession::merge) arguments["merge"] = true;
   if (last) arguments["last"] = true;
-  const auto response = send_(arguments);
-  if (!response) return tl::unexpected(response.error());
+  const TRY(response, send_(arguments));
   import_id_ = response->value("import", Json());
   for (const auto& [type, count] : response->at("imported").items())
     imported_[type] = imported_.value(type, std::uint64_t{0}) + count.get<std::uint64_t>();

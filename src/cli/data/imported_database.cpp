@@ -46,8 +46,7 @@ Result<std::size_t> remove_imported(const AdminClient& client, const ImportedDat
     ++count;
   }
   for (const std::string& topic : items.topics) {
-    const auto rows = client.ask_rows("retained list", {{"filter", topic}});
-    if (!rows) return tl::unexpected(rows.error());
+    const TRY(rows, client.ask_rows("retained list", {{"filter", topic}}));
     if (rows->empty() || rows->front().value("published_at", INT64_MAX) > items.written_at.ms)
       continue;
     if (auto done = client.ask("retained delete", {{"filter", topic}}); !done)

@@ -112,10 +112,8 @@ class ImportTarget {
       target.user_ = client.broker_user();
       return target;
     }
-    const auto read = valid_config(read_settings(config.empty() ? kConfigFile : config));
-    if (!read) return tl::unexpected(read.error());
-    auto opened = OfflineBroker::open(*read);
-    if (!opened) return tl::unexpected(std::move(opened.error()));
+    const TRY(read, valid_config(read_settings(config.empty() ? kConfigFile : config)));
+    TRY(opened, OfflineBroker::open(*read));
     target.data_dir_ = read->data_dir;
     target.session_expiry_v3_s_ = read->limits.session_expiry_v3_s;
     target.user_ = owner_of(read->data_dir);

@@ -38,8 +38,7 @@ Result<std::unique_ptr<RocksStore>> open_existing_store(const std::string& direc
 }
 
 Result<StoreReport> show_store(const std::string& directory) {
-  const auto store = open_existing_store(directory);
-  if (!store) return tl::unexpected(store.error());
+  const TRY(store, open_existing_store(directory));
   StoreReport report{to_json((*store)->info(), tables_at_of(**store)), {}};
   std::error_code error;
   const auto space = std::filesystem::space(directory, error);
@@ -57,8 +56,7 @@ Result<StoreReport> show_store(const std::string& directory) {
 }
 
 Result<StoreReport> verify(const std::string& directory, const OnProgress& progress) {
-  const auto verified = verify_directory(directory, progress);
-  if (!verified) return tl::unexpected(verified.error());
+  const TRY(verified, verify_directory(directory, progress));
   StoreReport report{to_json(*verified), {}};
   for (const Damage& damage : verified->damage)
     report.findings.push_back(fmt::format("damaged: {}: {}", damage.where, damage.what));
@@ -83,8 +81,7 @@ Result<std::unique_ptr<RocksStore>> load_stopped_node(const std::string& data_di
 
 Result<std::vector<std::string>> harm_of_edits(const std::vector<ItemEdit>& edits,
                                                const ConfigHistory& history, const State& state) {
-  auto items = history.contents(*history.newest());
-  if (!items) return tl::unexpected(std::move(items.error()));
+  TRY(items, history.contents(*history.newest()));
   Config before;
   Config after;
   FileContents unused;
@@ -106,10 +103,8 @@ Result<std::vector<Json>> request_rollback(const Request& request, const std::st
     return failure("Nothing was changed: the newest version here is {}.", history.number());
   RollbackRequest rollback{arguments.value("version", std::uint64_t{0}), rollback_stamp(history),
                            false, text_of(arguments, "author")};
-  const auto edits = rollback_edits(rollback, history);
-  if (!edits) return tl::unexpected(edits.error());
-  const auto harm = harm_of_edits(*edits, history, state);
-  if (!harm) return tl::unexpected(harm.error());
+  const TRY(edits, rollback_edits(rollback, history));
+  const TRY(harm, harm_of_edits(*edits, history, state));
   std::vector<Json> rows;
   for (const ItemEdit& edit : *edits) {
     const ItemDiff diff = diff_of(edit.name, history.content(edit.name), edit.content);

@@ -23,8 +23,7 @@ namespace fs = std::filesystem;
 // Returns node.state. Fails for a node of a pair, whose data must not change while it is stopped,
 // and for a restored one.
 Result<NodeState> lone_node_state(const std::string& data_dir) {
-  auto found = read_node_state(data_dir);
-  if (!found) return tl::unexpected(std::move(found.error()));
+  TRY(found, read_node_state(data_dir));
   NodeState node = std::move(*found).value_or(NodeState{});
   const bool is_new = node.node.empty();
   const bool is_lone = node.role == NodeState::Role::solo && node.sync == NodeState::Sync::none &&
@@ -64,8 +63,7 @@ Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config)
   std::error_code error;
   fs::create_directories(config.data_dir, error);
   if (error) return failure("{} cannot be made: {}.", config.data_dir, error.message());
-  const auto node = lone_node_state(config.data_dir);
-  if (!node) return tl::unexpected(node.error());
+  const TRY(node, lone_node_state(config.data_dir));
   std::unique_ptr<OfflineBroker> broker(new OfflineBroker(config));
   broker->log_ahead_ = node->log_ahead;
   Result<void> done = broker->copy_store();
@@ -93,8 +91,7 @@ Result<void> OfflineBroker::copy_store() const {
 Result<void> OfflineBroker::recover_copy(Term term_seen) {
   RocksOptions options;
   options.directory = copy_directory_;
-  auto store = RocksStore::open(std::move(options));
-  if (!store) return tl::unexpected(std::move(store.error()));
+  TRY(store, RocksStore::open(std::move(options)));
   store_ = std::move(*store);
   RecoverOptions recover_options;
   recover_options.message_cache_bytes = config_.memory.message_cache_bytes;
@@ -127,8 +124,7 @@ void OfflineBroker::commit() {
 
 Result<Json> OfflineBroker::import_lines(const Json& arguments) {
   const ActingAs acting(owner_);
-  const auto page = parse_import_page(arguments, log_ahead_);
-  if (!page) return tl::unexpected(page.error());
+  const TRY(page, parse_import_page(arguments, log_ahead_));
   std::error_code error;
   const auto space = fs::space(config_.data_dir, error);
   primary_->broker().set_disk_low(!error && space.available < config_.store.low_bytes);

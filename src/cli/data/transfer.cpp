@@ -86,8 +86,7 @@ void Progress::show(std::uint64_t count) {
 Result<void> open_input(const std::string& path, std::ifstream& file) {
   if (path == "-") return {};
   const OwnedPath named(path);
-  const auto safe = named.for_root();
-  if (!safe) return tl::unexpected(safe.error());
+  const TRY(safe, named.for_root());
   file.open(*safe, std::ios::binary);
   return file ? Result<void>() : failure("'{}' cannot be read.", path);
 }

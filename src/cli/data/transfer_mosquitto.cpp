@@ -54,8 +54,7 @@ bool is_hashed_name(const std::string& name) {
 }
 
 Result<std::string> read_certificates(const std::string& directory) {
-  const auto names = list_directory(directory);
-  if (!names) return tl::unexpected(names.error());
+  const TRY(names, list_directory(directory));
   std::string all;
   for (const std::string& name : *names) {
     if (!is_hashed_name(name)) continue;
@@ -69,8 +68,7 @@ Result<std::string> read_certificates(const std::string& directory) {
 // Overrides the settings of a stopped broker with the newest version in its log.
 Result<void> apply_stored_version(Config& config, FileContents& files) {
   if (std::error_code ignored; !fs::exists(config.data_dir + "/store", ignored)) return {};
-  const auto broker = OfflineBroker::open(config);
-  if (!broker) return tl::unexpected(broker.error());
+  const TRY(broker, OfflineBroker::open(config));
   const ConfigHistory history((*broker)->state().config().snapshot());
   if (history.newest() == nullptr) return {};
   return history.contents(*history.newest()).and_then([&](const ItemContents& items) {
@@ -253,27 +251,23 @@ TranslationPaths translation_paths(const Json& arguments) {
 
 // Returns the files that an include_dir includes, sorted by name.
 Result<std::vector<MosquittoText>> read_include_dir(const std::string& directory) {
-  const auto names = list_directory(directory);
-  if (!names) return tl::unexpected(names.error());
+  const TRY(names, list_directory(directory));
   std::vector<MosquittoText> texts;
   for (const std::string& name : *names) {
     const fs::path path = fs::path(directory) / name;
     if (path.extension() != ".conf") continue;
-    auto text = read_text_file(path);
-    if (!text) return tl::unexpected(std::move(text.error()));
+    TRY(text, read_text_file(path));
     texts.push_back({path.string(), std::move(*text), directory});
   }
   return texts;
 }
 
 Result<MosquittoConf> read_conf(const std::string& path, const MosquittoTarget& target) {
-  auto main_text = read_text_file(path);
-  if (!main_text) return tl::unexpected(std::move(main_text.error()));
+  TRY(main_text, read_text_file(path));
   const std::vector<std::string> directories = included_directories(*main_text);
   std::vector<MosquittoText> texts = {{path, std::move(*main_text), {}}};
   for (const std::string& directory : directories) {
-    auto included = read_include_dir(directory);
-    if (!included) return tl::unexpected(std::move(included.error()));
+    TRY(included, read_include_dir(directory));
     std::ranges::move(*included, std::back_inserter(texts));
   }
   return translate_mosquitto_conf(texts, target);
@@ -314,15 +308,13 @@ Result<void> install_conf(const AdminClient& client, const Json& arguments,
   const auto read = [&](const std::string& path) {
     return target.read(path).or_else([&](const Error& error) { unreadable = error.text; });
   };
-  const auto source = read_conf(paths.conf, {read, target.files, target.host});
-  if (!source) return tl::unexpected(source.error());
+  const TRY(source, read_conf(paths.conf, {read, target.files, target.host}));
   // Otherwise an update would close a listener, and a container would start without one.
   const bool is_repeated = !is_missing(paths.out);
   if (!unreadable.empty() && (is_repeated || paths.out == kMountedTranslation))
     return failure("Nothing was imported: {}", unreadable);
-  const auto changed = write_mosquitto_conf(conf, paths.out, translated_text(conf, paths),
-                                            translated_text(*source, paths));
-  if (!changed) return tl::unexpected(changed.error());
+  const TRY(changed, write_mosquitto_conf(conf, paths.out, translated_text(conf, paths),
+                                          translated_text(*source, paths)));
   if (paths.out == kMountedTranslation && std::ranges::none_of(conf.lines, is_public_listener))
     print_note(
         "warning: no listener can be reached from outside the container. Add one to "

@@ -83,10 +83,8 @@ Result<void> offer_to_follower(PairWire& wire, const JoiningMachine& follower,
                                const MachineFacts& first, const std::vector<std::string>& followed,
                                const Config& config) {
   const std::string& node = follower.facts.node;
-  auto files = follower_files(config, {first.node, node});
-  if (!files) return tl::unexpected(files.error());
-  auto settings = follower_settings(node, followed, config);
-  if (!settings) return tl::unexpected(settings.error());
+  TRY(files, follower_files(config, {first.node, node}));
+  TRY(settings, follower_settings(node, followed, config));
   return send_offer(wire, node, make_offer(*settings, *files));
 }
 
@@ -100,8 +98,7 @@ Result<void> await_follower(const AdminClient& client, PairWire& wire, const std
     const auto status = client.ask("status");
     if (auto good = wire.check_waiting(); !good) return good;
     const auto elapsed = std::chrono::duration_cast<Milliseconds>(Clock::now() - began);
-    const auto in_sync = wait.poll(status.value_or(Json::object()), elapsed);
-    if (!in_sync) return tl::unexpected(in_sync.error());
+    const TRY(in_sync, wait.poll(status.value_or(Json::object()), elapsed));
     if (*in_sync) return {};
     if (Clock::now() - sent_at > kKeepAliveInterval) {
       sent_at = Clock::now();

@@ -152,13 +152,12 @@ Result<std::string> move_command(const std::string& move_with, const std::string
 
 Result<ClientRoute> parse_client_route(const Json& arguments, const Config& config,
                                        const std::string& scripts) {
-  if (auto chosen = check_route_choice(arguments); !chosen) return tl::unexpected(chosen.error());
+  TRY(chosen, check_route_choice(arguments));
   ClientRoute route;
   route.vip = text_of(arguments, "vip");
   route.relay = arguments.value("behind_balancer", false);
   if (arguments.contains("move_with")) {
-    auto command = move_command(text_of(arguments, "move_with"), scripts);
-    if (!command) return tl::unexpected(command.error());
+    TRY(command, move_command(text_of(arguments, "move_with"), scripts));
     route.vip = without_prefix(route.vip);
     route.command = std::move(*command);
     route.check_interval = kFloatingCheckInterval;

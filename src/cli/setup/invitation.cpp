@@ -27,10 +27,8 @@ std::string random_pair_code() {
 
 // Receives the joining machine's facts. If it cannot be added, sends it the reasons and fails.
 Result<JoiningMachine> receive_machine(PairWire& wire, const Invitation& invitation) {
-  const auto hello = wire.receive(kStepTimeout);
-  if (!hello) return tl::unexpected(hello.error());
-  auto facts = parse_machine_facts(part_of(*hello, "facts"));
-  if (!facts) return tl::unexpected(facts.error());
+  const TRY(hello, wire.receive(kStepTimeout));
+  TRY(facts, parse_machine_facts(part_of(*hello, "facts")));
   JoiningMachine machine{std::move(*facts), text_of(*hello, "host"), hello->value("discard", false),
                          wire.ends()};
   const std::vector<std::string> blockers = invitation.check(machine);
@@ -45,8 +43,7 @@ Result<void> send_offer(PairWire& wire, const std::string& node, const Result<Js
   if (!offer) return tl::unexpected(offer.error());
   if (auto sent = wire.send(*offer); !sent) return sent;
   print_line(node + " has joined, and gets its configuration.");
-  const auto ready = wire.receive(kStepTimeout);
-  if (!ready) return tl::unexpected(ready.error());
+  const TRY(ready, wire.receive(kStepTimeout));
   if (!ready->value("ready", false)) return failure("{}: {}", node, text_of(*ready, "failed"));
   return {};
 }

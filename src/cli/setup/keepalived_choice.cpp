@@ -72,8 +72,7 @@ std::uint32_t router_id_in(std::string_view keepalived_conf, const std::string& 
 Result<KeepalivedConfig> choose_keepalived_config(const Config& config,
                                                   const KeepalivedOptions& options,
                                                   const std::vector<NetworkAddress>& here) {
-  if (const auto checked = check_keys(config.failover); !checked)
-    return tl::unexpected(checked.error());
+  TRY(checked, check_keys(config.failover));
   KeepalivedConfig choice;
   choice.node = config.node_id;
   choice.vip = config.failover.vip_address;

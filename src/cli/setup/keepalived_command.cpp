@@ -32,8 +32,7 @@ bool are_files_confirmed(const AdminClient& client, const FailoverConfig& named)
 
 Result<Config> settings_of(const AdminClient& client, const std::string& file) {
   if (!file.empty()) return valid_config(read_settings(file));
-  auto asked = ask_settings(client);
-  if (!asked) return tl::unexpected(asked.error());
+  TRY(asked, ask_settings(client));
   if (are_files_confirmed(client, asked->config.failover)) return std::move(asked->config);
   return failure(
       "The broker's vip.role_file or vip.claim_file is not the one in {}. Restart the broker, or "
@@ -58,8 +57,7 @@ void warn_if_emptied(const std::string& config_file, std::uint32_t router_id) {
 
 Result<KeepalivedConfig> choose_for_machine(const Config& config, const Json& arguments,
                                             std::uint32_t router_id) {
-  const auto here = network_addresses();
-  if (!here) return tl::unexpected(here.error());
+  const TRY(here, network_addresses());
   const KeepalivedOptions options{text_of(arguments, "interface"), text_of(arguments, "local_ip"),
                                   text_of(arguments, "peer_ip"), router_id};
   return choose_keepalived_config(config, options, *here);
@@ -76,11 +74,9 @@ Result<void> check_tracked_directory(const char* key, const std::string& path) {
 // Does not check the files that the settings name, because only the broker's container has them.
 // Returns the directory of the role file.
 Result<std::string> write_container_keepalived_file(const Json& arguments) {
-  auto config = valid_config(load_config(kConfigFile, {}));
-  if (!config) return tl::unexpected(config.error());
+  TRY(config, valid_config(load_config(kConfigFile, {})));
   if (config->node_id.empty()) config->node_id = node_id_of_host();
-  auto choice = choose_for_machine(*config, arguments, arguments.value("router_id", 0U));
-  if (!choice) return tl::unexpected(choice.error());
+  TRY(choice, choose_for_machine(*config, arguments, arguments.value("router_id", 0U)));
   choice->creates_directories = false;
   return check_tracked_directory("vip.role_file", choice->role_file)
       .and_then([&] { return check_tracked_directory("vip.claim_file", choice->claim_file); })

@@ -10,8 +10,7 @@
 namespace tandemq {
 
 Result<std::vector<NetworkAddress>> network_addresses() {
-  const auto here = interface_addresses();
-  if (!here) return tl::unexpected(here.error());
+  const TRY(here, interface_addresses());
   std::vector<NetworkAddress> all;
   for (const InterfaceAddress& one : *here)
     if (one.address) all.push_back({one.label, format_ip_address(*one.address), one.prefix_bits});

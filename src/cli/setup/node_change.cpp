@@ -28,15 +28,13 @@ Result<NodeBefore> inspect_node(const AdminClient& client) {
   if (config->replication.peer.empty())
     return failure("This machine is not a node of a pair: replication.peer is not set.");
   if (config->node_id.empty()) config->node_id = node_id_of_host();
-  auto addresses = network_addresses();
-  if (!addresses) return tl::unexpected(addresses.error());
+  TRY(addresses, network_addresses());
   NodeBefore before{{std::move(*pair_conf), std::move(*keepalived_conf)},
                     std::move(*config),
                     std::move(*addresses),
                     std::nullopt};
   if (!systemctl({"is-active", "--quiet", kBrokerUnit})) return before;
-  auto status = await_status(client, kChangeTimeout);
-  if (!status) return tl::unexpected(status.error());
+  TRY(status, await_status(client, kChangeTimeout));
   before.status = std::move(*status);
   return before;
 }
@@ -64,8 +62,7 @@ Result<void> check_settings(const NodeFiles& next, const NodeChange& change) {
   std::erase_if(list.settings, is_old);
   const std::vector<Setting> fresh = parse_config_text(next.pair_conf, kPairConf).settings;
   list.settings.insert(list.settings.begin() + at, fresh.begin(), fresh.end());
-  const auto config = startable_config(make_config(list, {}, read_environment()));
-  if (!config) return tl::unexpected(config.error());
+  const TRY(config, startable_config(make_config(list, {}, read_environment())));
   if (const std::string key = first_other_key(*config, change.settings); !key.empty())
     return failure("A file other than {} sets {}. Move that line there, and try again.", kPairConf,
                    key);
@@ -128,12 +125,10 @@ std::string outcome_of(const AdminClient& client, const NodeChange& change) {
 Result<std::string> change_node(const AdminClient& client, const Request& request,
                                 ChangePlanner plan) {
   const Json& arguments = request.arguments;
-  const auto before = inspect_node(client);
-  if (!before) return tl::unexpected(before.error());
-  const auto change = plan(client, request, *before);
-  if (!change) return tl::unexpected(change.error());
+  const TRY(before, inspect_node(client));
+  const TRY(change, plan(client, request, *before));
   const NodeFiles next = files_after(*before, *change);
-  if (auto fit = check_settings(next, *change); !fit) return tl::unexpected(fit.error());
+  TRY(fit, check_settings(next, *change));
   if (next == before->files && before->status) {
     const auto running = ask_settings(client);
     if (!running) return failure(running.error().text);
@@ -155,8 +150,7 @@ Result<std::string> change_node(const AdminClient& client, const Request& reques
     print_note(
         "The other node keeps its old settings. If it comes back with them, both nodes may become "
         "primary: change it before you connect it.");
-  if (auto done = roll_out(client, *before, *change, is_alone); !done)
-    return tl::unexpected(done.error());
+  TRY(done, roll_out(client, *before, *change, is_alone));
   return "Now " + outcome_of(client, *change);
 }
 

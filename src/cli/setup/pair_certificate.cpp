@@ -192,8 +192,7 @@ Result<CertificatePair> make_pair_certificate(const CertificatePair& ca,
   if (const auto checked = subject_alt_names(canonical_names(names)); !checked)
     return tl::unexpected(checked.error());
   // The ECDSA key comes first, because older versions serve only the first one.
-  const auto keys = key_text(Key(EVP_EC_gen("P-256"))).and_then(with_rsa_key);
-  if (!keys) return tl::unexpected(keys.error());
+  const TRY(keys, key_text(Key(EVP_EC_gen("P-256"))).and_then(with_rsa_key));
   return issue_for_keys(ca, *keys, names).map([&](const std::string& chains) {
     return CertificatePair{chains, *keys};
   });
@@ -239,8 +238,7 @@ Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,
 
 Result<std::string> certified_keys(const std::string& ca_certificate,
                                    const CertificatePair& server) {
-  const auto names = issued_names(ca_certificate, server.certificate);
-  if (!names) return tl::unexpected(names.error());
+  const TRY(names, issued_names(ca_certificate, server.certificate));
   std::string certified;
   for (const Key& key : private_keys_in(server.key)) {
     const auto certifies = [&](const std::string& chain) {

@@ -117,8 +117,7 @@ Result<AddressChange> plan_address(const Config& config, const std::string& keep
                                    bool is_own, const std::string& address,
                                    const std::vector<NetworkAddress>& here) {
   const bool is_routed = keepalived_conf.empty();
-  const auto prefix = check_new_address(config, is_own, address, here, is_routed);
-  if (!prefix) return tl::unexpected(prefix.error());
+  const TRY(prefix, check_new_address(config, is_own, address, here, is_routed));
   AddressChange change{{}, keepalived_conf};
   bool is_used = renumber_after(change.keepalived_conf, is_own ? "unicast_src_ip" : "unicast_peer",
                                 address, *prefix);

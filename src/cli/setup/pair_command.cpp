@@ -210,8 +210,7 @@ Result<WitnessEntry> PairCreator::ask_witness() const {
 
 // A failed attempt and `pair leave` leave a record behind, which the new pair may replace.
 Result<void> PairCreator::check_record(const std::string& first, const std::string& second) {
-  const auto entry = ask_witness();
-  if (!entry) return tl::unexpected(entry.error());
+  const TRY(entry, ask_witness());
   has_record_ = entry->record.has_value();
   if (!has_record_) return {};
   const WitnessRecord& record = *entry->record;
@@ -226,18 +225,15 @@ Result<void> PairCreator::check_record(const std::string& first, const std::stri
 Result<std::string> PairCreator::form(PairWire& wire, PairNode& node, const MachineFacts& first,
                                       const JoiningMachine& joining) {
   const MachineFacts& second = joining.facts;
-  const auto router_id =
-      replaces_ && route_.uses_keepalived() ? installed_router_id(kConfigFile, config_) : 0U;
-  if (!router_id) return tl::unexpected(router_id.error());
-  const auto plan = route_plan(route_, first, second, joining.link, config_, *router_id);
-  if (!plan) return tl::unexpected(plan.error());
+  const TRY(router_id,
+            replaces_ && route_.uses_keepalived() ? installed_router_id(kConfigFile, config_) : 0U);
+  const TRY(plan, route_plan(route_, first, second, joining.link, config_, *router_id));
   std::vector<std::string> names = route_.names;
   if (!plan->vip.empty()) names.push_back(plan->vip);
   names.insert(names.end(), {first.node, second.node, plan->first.address, plan->second.address});
-  const auto common = common_files(config_, names);
-  if (!common) return tl::unexpected(common.error());
+  const TRY(common, common_files(config_, names));
   const auto offer = make_offer(plan->second.settings, *common, *router_id);
-  if (auto sent = send_offer(wire, second.node, offer); !sent) return tl::unexpected(sent.error());
+  TRY(sent, send_offer(wire, second.node, offer));
 
   PairPlan::Node own = plan->first;
   if (const auto before = read_text_file(kPairConf))

@@ -47,17 +47,14 @@ Result<std::vector<ConfigFile>> certificate_files(const std::vector<std::string>
   for (const char* const path : {kPairCaCert, kPairCaKey, kPairCert, kPairKey}) {
     std::error_code error;
     if (!std::filesystem::exists(path, error) && !error) continue;
-    auto text = read_text_file(path);
-    if (!text) return tl::unexpected(text.error());
+    TRY(text, read_text_file(path));
     texts[path] = std::move(*text);
   }
   if (!texts.contains(kPairCert) || !texts.contains(kPairKey)) {
-    const auto ca = texts.contains(kPairCaKey)
-                        ? CertificatePair{texts[kPairCaCert], texts[kPairCaKey]}
-                        : make_pair_ca();
-    if (!ca) return tl::unexpected(ca.error());
-    const auto server = make_pair_certificate(*ca, names);
-    if (!server) return tl::unexpected(server.error());
+    const TRY(ca, texts.contains(kPairCaKey)
+                      ? CertificatePair{texts[kPairCaCert], texts[kPairCaKey]}
+                      : make_pair_ca());
+    const TRY(server, make_pair_certificate(*ca, names));
     texts = {{kPairCaCert, ca->certificate},
              {kPairCaKey, ca->key},
              {kPairCert, server->certificate},
@@ -91,8 +88,7 @@ Result<std::vector<ConfigFile>> common_files(const Config& config,
   keep(kPairRules, std::string(kRules));
   for (const std::string& path : shared_files(config)) {
     if (std::ranges::find(files, path, &ConfigFile::path) != files.end()) continue;
-    auto text = read_text_file(path);
-    if (!text) return tl::unexpected(text.error());
+    TRY(text, read_text_file(path));
     files.push_back({path, std::move(*text)});
   }
   return files;
@@ -102,8 +98,7 @@ Result<std::vector<ConfigFile>> follower_files(const Config& config,
                                                const std::vector<std::string>& names) {
   auto files = common_files(config, names);
   if (!files) return files;
-  const auto key = follower_key_text(config);
-  if (!key) return tl::unexpected(key.error());
+  const TRY(key, follower_key_text(config));
   for (ConfigFile& one : *files) {
     if (one.path == kPairSecret) one = {kFollowerKey, *key};
     if (one.path == kPairToken) one.content = random_hex();
@@ -114,8 +109,7 @@ Result<std::vector<ConfigFile>> follower_files(const Config& config,
 
 Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFile>& files,
                         std::uint32_t router_id) {
-  const auto offered = parse_offered_settings(settings);
-  if (!offered) return tl::unexpected(offered.error());
+  const TRY(offered, parse_offered_settings(settings));
   Json all = Json::array();
   for (const ConfigFile& one : files) {
     if (!has_path(offered->files, one.path)) continue;
@@ -127,8 +121,7 @@ Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFil
 
 Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFacts& own,
                                             const std::vector<std::string>& commands) {
-  const auto offered = parse_offered_settings(text_of(message, "settings"));
-  if (!offered) return tl::unexpected(offered.error());
+  const TRY(offered, parse_offered_settings(text_of(message, "settings")));
   if (offered->config.node_id != own.node)
     return failure("The other machine has sent no settings for {}.", own.node);
   const FailoverConfig& failover = offered->config.failover;
@@ -142,8 +135,7 @@ Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFa
     const std::string path = text_of(one, "path");
     if (!has_path(offered->files, path))
       return failure("The other machine may not write '{}' on this one.", path);
-    auto content = get_payload(one, "content");
-    if (!content) return tl::unexpected(content.error());
+    TRY(content, get_payload(one, "content"));
     files.push_back(pair_file(path, std::move(*content)));
   }
   files.push_back({kPairConf, offered->text});
@@ -152,8 +144,7 @@ Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFa
   if (!router_id.is_number_unsigned() || router_id > UINT8_MAX)
     return failure("The other machine has sent the router id {}: expected 1 to 255.",
                    json_text(router_id));
-  auto keepalived = offered_keepalived(offered->config, own, router_id.get<std::uint32_t>());
-  if (!keepalived) return tl::unexpected(keepalived.error());
+  TRY(keepalived, offered_keepalived(offered->config, own, router_id.get<std::uint32_t>()));
   files.push_back({kKeepalivedConf, std::move(*keepalived), ConfigFile::Readers::all});
   return files;
 }

@@ -167,8 +167,7 @@ bool PairNode::port_probes_fail() const {
 }
 
 Result<void> PairNode::turn_off_port_probes() {
-  const auto settings = read_text_file(kPairConf);
-  if (!settings) return tl::unexpected(settings.error());
+  const TRY(settings, read_text_file(kPairConf));
   if (auto done = put({{kPairConf, *settings + "failover.probe_ports = false\n"}}); !done)
     return done;
   files_.keep();

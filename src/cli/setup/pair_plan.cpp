@@ -226,16 +226,14 @@ Result<std::string> keepalived_of(const std::string& vip, const MachineFacts& ma
   config.failover.vip_role_file = "/run/tandemq/role";
   config.failover.vip_claim_file = "/run/tandemq/claim";
   const KeepalivedOptions options{.local_ip = own_address, .router_id = router_id};
-  const auto choice = choose_keepalived_config(config, options, machine.addresses);
-  if (!choice) return tl::unexpected(choice.error());
+  const TRY(choice, choose_keepalived_config(config, options, machine.addresses));
   return keepalived_config(*choice);
 }
 
 Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Side& other,
                                const std::string& gateway, const std::string& lines,
                                std::uint32_t router_id) {
-  auto keepalived = keepalived_of(vip, own.machine, own.address, other.address, router_id);
-  if (!keepalived) return tl::unexpected(keepalived.error());
+  TRY(keepalived, keepalived_of(vip, own.machine, own.address, other.address, router_id));
   std::string text = settings_of(own, other, lines);
   if (!gateway.empty()) text += line_of("failover.gateway", gateway);
   text += vip_file_lines() + line_of("vip.address", vip);
@@ -422,7 +420,7 @@ std::vector<std::string> follower_blockers(const MachineFacts& first, const std:
 Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
                            const MachineFacts& second, const Config& first_config,
                            std::uint32_t router_id) {
-  if (auto fit = check_shared_paths(first_config); !fit) return tl::unexpected(fit.error());
+  TRY(fit, check_shared_paths(first_config));
   const NetworkAddress* const own = find_in_vip_network(vip, first);
   const NetworkAddress* const other = find_in_vip_network(vip, second);
   if (own == nullptr || other == nullptr)
@@ -439,10 +437,8 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
     if (std::find(second.gateways.begin(), second.gateways.end(), one) != second.gateways.end())
       gateway = one;
   const std::string added = missing_settings(first_config, address);
-  auto of_first = node_of(whole, a, b, gateway, added, router_id);
-  if (!of_first) return tl::unexpected(of_first.error());
-  auto of_second = node_of(whole, b, a, gateway, shared_lines(first_config) + added, router_id);
-  if (!of_second) return tl::unexpected(of_second.error());
+  TRY(of_first, node_of(whole, a, b, gateway, added, router_id));
+  TRY(of_second, node_of(whole, b, a, gateway, shared_lines(first_config) + added, router_id));
   return with_mode({address, std::move(*of_first), std::move(*of_second)}, first, second,
                    first_config);
 }
@@ -450,7 +446,7 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
 Result<PairPlan> plan_without_keepalived(const std::string& vip, const MachineFacts& first,
                                          const NetworkAddress& own, const MachineFacts& second,
                                          const NetworkAddress& other, const Config& first_config) {
-  if (auto fit = check_shared_paths(first_config); !fit) return tl::unexpected(fit.error());
+  TRY(fit, check_shared_paths(first_config));
   const auto paths = second_path(own, first, second);
   const Side a{first, own.address, paths.first};
   const Side b{second, other.address, paths.second};
@@ -474,7 +470,7 @@ std::vector<std::string> followed_addresses(const std::string& host, std::uint16
 Result<std::string> follower_settings(const std::string& node,
                                       const std::vector<std::string>& followed,
                                       const Config& config) {
-  if (auto fit = check_shared_paths(config); !fit) return tl::unexpected(fit.error());
+  TRY(fit, check_shared_paths(config));
   const std::string host = followed.empty() ? "" : host_in(followed.front());
   std::string text = kHeader + line_of("node.id", node) + follower_listeners(config) +
                      option_lines(config,
@@ -496,12 +492,11 @@ Result<OfferedSettings> parse_offered_settings(const std::string& text) {
     if (!may_be_offered(setting))
       return failure("The other machine may not set {} = '{}' on this one.", setting.key,
                      setting.value);
-    if (auto set = set_value(offered.config, *find_option(setting.key), setting.value); !set)
-      return tl::unexpected(set.error());
+    TRY(set, set_value(offered.config, *find_option(setting.key), setting.value));
     const Setting current = with_new_names(setting);
     offered.text += line_of(current.key, current.value);
   }
-  if (auto fit = check_shared_paths(offered.config); !fit) return tl::unexpected(fit.error());
+  TRY(fit, check_shared_paths(offered.config));
   offered.files = shared_files(offered.config);
   offered.files.insert(offered.files.end(),
                        {offered.config.follower.of.empty() ? kPairSecret : kFollowerKey, kPairToken,

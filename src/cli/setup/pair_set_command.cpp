@@ -85,8 +85,7 @@ Result<void> check_new_witness(const NodeBefore& before, const SettingValues& se
     return failure(
         "The pair has another witness. Run 'tandemqctl witness delete --both' first, or replace it "
         "with 'tandemqctl pair add witness'.");
-  const auto entry = probe_witness(config);
-  if (!entry) return tl::unexpected(entry.error());
+  const TRY(entry, probe_witness(config));
   const bool was_set = has_witness(before.config);
   if (!entry->record && was_set && before.config.witness.etcd != config.witness.etcd)
     return failure(
@@ -132,9 +131,8 @@ Result<NodeChange> plan_set_address(const std::string& node, const std::string& 
   if (!is_own && !peer.empty() && node != peer)
     return failure("The nodes of this pair are {} and {}, not {}.", before.config.node_id, peer,
                    node);
-  auto plan =
-      plan_address(before.config, before.files.keepalived_conf, is_own, address, before.addresses);
-  if (!plan) return tl::unexpected(plan.error());
+  TRY(plan,
+      plan_address(before.config, before.files.keepalived_conf, is_own, address, before.addresses));
   NodeChange change{
       fmt::format("{} has the address {} in the settings of this node", node, address),
       std::move(plan->settings), std::move(plan->keepalived_conf), !is_own};
@@ -149,9 +147,8 @@ Result<NodeChange> plan_set_address(const std::string& node, const std::string& 
 
 Result<NodeChange> plan_set_network(const std::string& network, const Request& request,
                                     const NodeBefore& before) {
-  auto plan =
-      plan_network(before.config, network, text_of(request.arguments, "peer"), before.addresses);
-  if (!plan) return tl::unexpected(plan.error());
+  TRY(plan,
+      plan_network(before.config, network, text_of(request.arguments, "peer"), before.addresses));
   const std::string peer = plan->at("replication.peer").front();
   NodeChange change{fmt::format("this node replicates between {} and {}",
                                 plan->at("replication.listen").front(), peer),
@@ -206,8 +203,7 @@ Result<void> check_unused(const std::string& address, const std::vector<Json>& o
 Result<NodeChange> plan_pair_set(const AdminClient&, const Request& request,
                                  const NodeBefore& before) {
   const std::string part = text_of(request.arguments, "part");
-  const auto values = words_at(request.arguments, "value");
-  if (!values) return tl::unexpected(values.error());
+  const TRY(values, words_at(request.arguments, "value"));
   if (part == "network" && values->size() == 1)
     return plan_set_network(values->front(), request, before);
   if (part == "network") return failure("'pair set network' takes one NETWORK.");
@@ -220,14 +216,12 @@ Result<NodeChange> plan_pair_set(const AdminClient&, const Request& request,
 Result<NodeChange> plan_witness_add(const AdminClient& client, const Request& request,
                                     const NodeBefore& before) {
   if (!before.config.witness.kubernetes_lease.empty()) return failure(kWitnessIsLease);
-  const auto urls = words_at(request.arguments, "url");
-  if (!urls) return tl::unexpected(urls.error());
+  const TRY(urls, words_at(request.arguments, "url"));
   const bool is_built_in = urls->size() == 1 && parse_witness_address(urls->front());
   NodeChange change{"this node has the witness " + urls->front(),
                     {{is_built_in ? "witness.address" : "witness.etcd", *urls}}};
   for (const auto& [option, key] : kWitnessOptions) {
-    auto values = words_at(request.arguments, option);
-    if (!values) return tl::unexpected(values.error());
+    TRY(values, words_at(request.arguments, option));
     change.settings[key] = std::move(*values);
   }
   change.check = [&before, settings = change.settings] {
@@ -274,9 +268,8 @@ Result<NodeChange> plan_vip(const AdminClient& client, const Request& request,
   const bool adds = request.command->name == "vip add";
   const std::string wanted = text_of(request.arguments, "address");
   const std::string address = without_prefix(wanted);
-  const auto next =
-      adds ? with_vip(before.files, wanted, before.addresses) : without_vip(before.files, wanted);
-  if (!next) return tl::unexpected(next.error());
+  const TRY(next, adds ? with_vip(before.files, wanted, before.addresses)
+                       : without_vip(before.files, wanted));
   if (adds && !has_listener_for(before.config.listeners, address))
     return failure("No listener would accept clients on {}: add one on {} first.", address,
                    wildcard_for(address));

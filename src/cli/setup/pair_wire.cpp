@@ -222,8 +222,7 @@ Result<Json> PairWire::receive(Milliseconds timeout) {
 Result<void> PairWire::check_waiting() {
   pollfd one{socket_.number(), POLLIN, 0};
   if (input_.empty() && SSL_pending(tls_.get()) == 0 && ::poll(&one, 1, 0) <= 0) return {};
-  const auto message = receive(kFinalMessageTimeout);
-  if (!message) return tl::unexpected(message.error());
+  const TRY(message, receive(kFinalMessageTimeout));
   return failure(text_of(*message, "failed"));
 }
 

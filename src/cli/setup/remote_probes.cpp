@@ -55,8 +55,7 @@ Result<asio::ip::tcp::socket> dial_once(asio::io_context& io, PeerDialler& diall
 Result<WitnessOutcome> swap_record(const Config& config, std::uint64_t revision, Term term) {
   const ActingAs broker(owner_of(config.data_dir));
   asio::io_context io;
-  const auto witness = make_witness(io, config, nullptr, kRemoteProbeTimeout);
-  if (!witness) return tl::unexpected(witness.error());
+  const TRY(witness, make_witness(io, config, nullptr, kRemoteProbeTimeout));
   WitnessOutcome outcome = WitnessUnknown{"it does not respond"};
   const WitnessRecord record = first_record({config.node_id, 0, {}}, term, config.replication.mode);
   (*witness)->swap(revision, record, [&](const WitnessOutcome& response) {
@@ -72,15 +71,13 @@ Result<WitnessOutcome> swap_record(const Config& config, std::uint64_t revision,
 Result<Term> probe_term(const Config& config, const std::string& address,
                         const Result<std::vector<std::string>>& keys) {
   if (!keys) return tl::unexpected(keys.error());
-  const auto tls = make_peer_context(config.replication);
-  if (!tls) return tl::unexpected(tls.error());
+  const TRY(tls, make_peer_context(config.replication));
   Result<Term> term;
   for (const std::string& key : *keys) {
     const std::string nonce = Entropy().take_bytes(kNonceBytes);
     asio::io_context io;
     PeerDialler dialler(io);
-    auto socket = dial_once(io, dialler, address);
-    if (!socket) return tl::unexpected(socket.error());
+    TRY(socket, dial_once(io, dialler, address));
     PeerLink link(std::move(*socket), *tls, Channel::Side::dialler,
                   {config.cluster_id, config.node_id, key, nonce}, kRemoteProbeTimeout);
     term = ask_term(io, link);
@@ -100,11 +97,9 @@ Result<WitnessEntry> probe_witness(const Config& config) {
 }
 
 Result<void> reset_witness(const Config& config, Term term) {
-  const auto entry = probe_witness(config);
-  if (!entry) return tl::unexpected(entry.error());
+  const TRY(entry, probe_witness(config));
   if (!entry->record) return {};
-  const auto outcome = swap_record(config, entry->revision, term);
-  if (!outcome) return tl::unexpected(outcome.error());
+  const TRY(outcome, swap_record(config, entry->revision, term));
   if (std::holds_alternative<WitnessDone>(*outcome)) return {};
   return failure("Another node is writing the witness's record: stop the broker of that node.");
 }

@@ -73,8 +73,7 @@ Result<void> check_site(const Config& config, const std::string& address) {
         "there, and that its firewall lets this machine connect to {}.",
         term.error().text, address);
   const ActingAs broker(owner_of(config.data_dir));
-  const auto state = read_node_state(config.data_dir);
-  if (!state) return tl::unexpected(state.error());
+  const TRY(state, read_node_state(config.data_dir));
   return check_site_term(state->value_or(NodeState()), *term);
 }
 
@@ -93,8 +92,7 @@ Result<std::string> follow_site(const AdminClient& client, const Json& arguments
   if (!address) return address;
   if (const auto pair = config_in_pair(); !pair) return tl::unexpected(pair.error());
   const std::string text = follow_conf(*address);
-  const auto config = config_with(text);
-  if (!config) return tl::unexpected(config.error());
+  const TRY(config, config_with(text));
   const Json status = client.ask("status").value_or(Json::object());
   const bool follows = runs_as_follower(status);
   if (follows && text_of(status, "role") == "primary")
@@ -184,14 +182,11 @@ PeerPort probe_peer_port(const Config& config, Term term) {
 }
 
 Result<std::string> switch_site(const AdminClient& client, const Json& arguments) {
-  const auto config = config_in_pair();
-  if (!config) return tl::unexpected(config.error());
-  const auto status = await_status(client, kSiteRoleTimeout);
-  if (!status) return tl::unexpected(status.error());
+  const TRY(config, config_in_pair());
+  const TRY(status, await_status(client, kSiteRoleTimeout));
   const Term term{status->value("term", std::uint64_t{0}), 0};
-  const auto step =
-      next_site_step(*status, probe_peer_port(*config, term), arguments.value("alone", false));
-  if (!step) return tl::unexpected(step.error());
+  const TRY(step, next_site_step(*status, probe_peer_port(*config, term),
+                                 arguments.value("alone", false)));
   if (*step == SiteStep::none && read_text_file(kFollowConf))
     return failure("'tandemqctl site follow' has not finished on this node: run it again.");
   if (*step == SiteStep::none)
@@ -217,8 +212,7 @@ Result<std::string> switch_site(const AdminClient& client, const Json& arguments
 Result<std::string> hand_over_only(const AdminClient& client, const Json& arguments) {
   const auto status = client.ask("status");
   if (!status) return failure(status.error().text);
-  const auto step = next_site_step(*status, PeerPort::closed, false);
-  if (!step) return tl::unexpected(step.error());
+  const TRY(step, next_site_step(*status, PeerPort::closed, false));
   if (*step == SiteStep::none)
     return failure("This node does not follow another site: follower.of is not set.");
   if (arguments.value("dry_run", false)) return std::string(kSiteDryRun);

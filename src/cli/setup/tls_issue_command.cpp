@@ -62,8 +62,7 @@ Result<Reissue> read_for_reissue(const std::string& path) {
 Result<std::string> plan_keys(const std::string& path, bool adds_rsa, std::vector<Reissue>& plan) {
   if (const auto planned = std::ranges::find(plan, path, &Reissue::path); planned != plan.end())
     return planned->after;
-  const auto file = read_for_reissue(path);
-  if (!file) return tl::unexpected(file.error());
+  const TRY(file, read_for_reissue(path));
   if (!adds_rsa) return file->before;
   auto keys = with_rsa_key(file->before);
   if (keys && *keys != file->before) plan.push_back({path, file->user, file->before, *keys});
@@ -73,19 +72,16 @@ Result<std::string> plan_keys(const std::string& path, bool adds_rsa, std::vecto
 // Returns the new content of the files of each listener whose certificate the CA has signed.
 Result<std::vector<Reissue>> plan_reissues(const Json& arguments) {
   const std::string file = arguments.value("config", std::string(kConfigFile));
-  const auto config = valid_config(load_config(file, {}));
-  if (!config) return tl::unexpected(config.error());
+  const TRY(config, valid_config(load_config(file, {})));
   const std::string directory = parent_directory(file) + "/pair";
-  const auto ca = read_pair_ca(directory);
-  if (!ca) return tl::unexpected(ca.error());
+  const TRY(ca, read_pair_ca(directory));
   const bool if_due = arguments.value("if_due", false);
   std::map<std::string, std::string> key_paths;
   for (const ListenerConfig& listener : tls_listeners(*config))
     if (!listener.tls->cert.empty()) key_paths.emplace(listener.tls->cert, listener.tls->key);
   std::vector<Reissue> all;
   for (const auto& [path, key_path] : key_paths) {
-    const auto old = read_for_reissue(path);
-    if (!old) return tl::unexpected(old.error());
+    const TRY(old, read_for_reissue(path));
     auto names = issued_names(ca->certificate, old->before);
     if (if_due && !(names && needs_renewal(ca->certificate, old->before))) continue;
     if (!names) {
@@ -98,8 +94,7 @@ Result<std::vector<Reissue>> plan_reissues(const Json& arguments) {
     auto keys = plan_keys(key_path, !if_due, all);
     if (keys && if_due) keys = certified_keys(ca->certificate, {old->before, *keys});
     if (!keys) return tl::unexpected(keys.error());
-    auto after = reissue_certificate(*ca, {old->before, *keys}, *names);
-    if (!after) return tl::unexpected(after.error());
+    TRY(after, reissue_certificate(*ca, {old->before, *keys}, *names));
     all.push_back({path, old->user, old->before, std::move(*after), canonical_names(*names)});
   }
   if (all.empty() && !if_due)
@@ -126,10 +121,8 @@ bool is_clock_plausible(const Json& status, const Json& served) {
 Result<std::vector<Reissue>> unattended_renewals(const AdminClient& client,
                                                  const std::vector<Reissue>& due) {
   if (due.empty()) return due;
-  const auto status = client.ask("status");
-  if (!status) return tl::unexpected(status.error());
-  const auto served = client.ask_rows("tls list");
-  if (!served) return tl::unexpected(served.error());
+  const TRY(status, client.ask("status"));
+  const TRY(served, client.ask_rows("tls list"));
   std::vector<Reissue> renewals;
   for (const Reissue& file : due) {
     const auto row = std::ranges::find_if(*served, [&](const Json& listener) {

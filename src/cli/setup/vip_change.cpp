@@ -79,11 +79,9 @@ Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,
                            const std::vector<NetworkAddress>& here) {
   if (!parse_ip_address(without_prefix(address)))
     return failure("'{}' is not an IP address, such as 192.0.2.20/24.", address);
-  const auto value = vip_value_in(files.pair_conf);
-  if (!value) return tl::unexpected(value.error());
+  const TRY(value, vip_value_in(files.pair_conf));
   const std::string before = files.pair_conf.substr(value->begin, value->size);
-  const auto whole = with_own_prefix(address, files.keepalived_conf, here);
-  if (!whole) return tl::unexpected(whole.error());
+  const TRY(whole, with_own_prefix(address, files.keepalived_conf, here));
   NodeFiles next = files;
   if (!lists_vip(before, address)) next.pair_conf.insert(value->begin + value->size, " " + *whole);
   if (vip_line_in(files.keepalived_conf, address)) return next;
@@ -100,8 +98,7 @@ Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,
 Result<NodeFiles> without_vip(const NodeFiles& files, const std::string& address) {
   if (!parse_ip_address(without_prefix(address)))
     return failure("'{}' is not an IP address, such as 192.0.2.10.", address);
-  const auto value = vip_value_in(files.pair_conf);
-  if (!value) return tl::unexpected(value.error());
+  const TRY(value, vip_value_in(files.pair_conf));
   const std::string before = files.pair_conf.substr(value->begin, value->size);
   if (lists_vip(before, address) && other_vip_of_family(before, address).empty())
     return failure(

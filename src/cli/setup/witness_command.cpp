@@ -96,8 +96,7 @@ std::string witness_host(const JoiningMachine& machine) {
 // Sends the pair's key to the machine that has joined, and tests it. Returns its witness.address.
 Result<std::string> install_witness(PairWire& wire, const JoiningMachine& machine, Config config,
                                     const std::string& pair) {
-  const auto secrets = read_secrets(config.replication.secret_file);
-  if (!secrets) return tl::unexpected(secrets.error());
+  const TRY(secrets, read_secrets(config.replication.secret_file));
   const Json offer{{"witness", pair}, {"key", witness_key_text(*secrets)}};
   const auto ready = wire.send(offer).and_then([&] { return wire.receive(kStepTimeout); });
   if (!ready) return tl::unexpected(ready.error());

@@ -74,8 +74,7 @@ Result<std::vector<std::string>> try_certificate(const ListenerConfig& listener,
                                                  const FileContents& before,
                                                  const FileContents& after) {
   const ListenerConfig trial = trial_listener(listener);
-  const auto next = make_listener_context(trial, after);
-  if (!next) return tl::unexpected(next.error());
+  const TRY(next, make_listener_context(trial, after));
   std::vector<std::string> reasons;
   const auto current = make_listener_context(trial, before);
   if (!current) return reasons;  // No client accepts files that cannot be served.

@@ -50,8 +50,7 @@ TlsFile file_of(const ListenerConfig& listener, const char* parameter, const std
 Result<void> use_keys(const ListenerConfig& listener, const TlsFile& file,
                       ListenerContext& result) {
   const ListenerTls& tls = *listener.tls;
-  const auto text = file.read();
-  if (!text) return tl::unexpected(text.error());
+  const TRY(text, file.read());
   auto keys = parse_psk_keys(*text);
   if (!keys) return failure("{}: {}", file.name, keys.error().text);
   result.psk = std::move(*keys);
@@ -73,8 +72,7 @@ Result<void> use_keys(const ListenerConfig& listener, const TlsFile& file,
 }
 
 Result<void> use_staple(const TlsFile& file, ListenerContext& result) {
-  auto staple = read_ocsp_staple(file, SSL_CTX_get0_certificate(result.context.get()));
-  if (!staple) return tl::unexpected(std::move(staple.error()));
+  TRY(staple, read_ocsp_staple(file, SSL_CTX_get0_certificate(result.context.get())));
   if (const std::string reason = staple_date_error(*staple, std::time(nullptr)); !reason.empty())
     result.notes.push_back(fmt::format("{} {}; clients do not get it", file.name, reason));
   result.staple = std::move(*staple);

@@ -47,8 +47,7 @@ Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate
   const auto refused = [&](const std::string& reason) {
     return failure("{}: {}", file.name, reason);
   };
-  auto der = file.read();
-  if (!der) return tl::unexpected(der.error());
+  TRY(der, file.read());
   const auto* bytes = reinterpret_cast<const unsigned char*>(der->data());
   const unsigned char* const end = bytes + der->size();
   const Response response(d2i_OCSP_RESPONSE(nullptr, &bytes, static_cast<long>(der->size())));

@@ -46,8 +46,7 @@ void free_pem_objects(STACK_OF(X509_INFO) * all) {
 // the two, and `what` names it in the error.
 template <class Object, class Use>
 Result<void> use_each(const TlsFile& file, Object* X509_INFO::*kind, const char* what, Use use) {
-  const auto text = file.read();
-  if (!text) return tl::unexpected(text.error());
+  const TRY(text, file.read());
   const std::unique_ptr<STACK_OF(X509_INFO), decltype(&free_pem_objects)> all(
       PEM_X509_INFO_read_bio(pem_reader(*text).get(), nullptr, no_pass_phrase, nullptr),
       free_pem_objects);
@@ -119,8 +118,7 @@ Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFil
     return PEM_write_bio_X509(certificates.get(), certificate) == 1;
   });
   if (!parsed) return parsed;
-  const auto keys = key.read().map(private_keys_in);
-  if (!keys) return tl::unexpected(keys.error());
+  const TRY(keys, key.read().map(private_keys_in));
   if (keys->empty()) return failure("{} holds no unencrypted key in PEM format", key.name);
   const std::vector<std::string> chains = split_chains(written_text(certificates));
   Result<bool> has_key = false;

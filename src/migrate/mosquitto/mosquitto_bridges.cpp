@@ -199,15 +199,13 @@ class BridgeTranslator {
     const bool has_ca = !value("bridge_cafile", "bridge_capath").empty();
     const bool has_system_ca = own_.is_true("bridge_tls_use_os_certs");
     if (has_ca) {
-      const auto path = copy_ca_files();
-      if (!path) return tl::unexpected(path.error());
+      const TRY(path, copy_ca_files());
       add_parameter("ca", *path);
     }
     for (const std::string key : {"cert", "key"}) {
       const std::string file = value(fmt::format("bridge_{}file", key));
       if (file.empty()) continue;
-      const auto path = files_.copy(file, fmt::format(".{}.{}", name_, key), key == "key");
-      if (!path) return tl::unexpected(path.error());
+      const TRY(path, files_.copy(file, fmt::format(".{}.{}", name_, key), key == "key"));
       add_parameter(key, *path);
     }
     const bool tls = has_system_ca || !query.empty();

@@ -191,8 +191,7 @@ class ListenerTranslator {
   Result<void> add_certificate(bool names_user) {
     auto certificate = files_.read(value("certfile"));
     if (!certificate) return failure("certfile cannot be used. " + certificate.error().text);
-    auto trusted = authorities();
-    if (!trusted) return tl::unexpected(std::move(trusted.error()));
+    TRY(trusted, authorities());
     const bool required = own_.is_true("require_certificate");
     const std::string chain = required ? std::string() : missing_chain(*certificate, *trusted);
     if (chain.empty()) {

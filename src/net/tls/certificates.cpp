@@ -32,8 +32,7 @@ Result<void> Certificates::load(const Config& config, const FileContents& conten
   const bool any = std::any_of(listeners.begin(), listeners.end(),
                                [](const ListenerConfig& one) { return one.tls.has_value(); });
   if (any && !keys_) {
-    auto keys = make_ticket_keys(config);
-    if (!keys) return tl::unexpected(std::move(keys.error()));
+    TRY(keys, make_ticket_keys(config));
     keys_ = std::move(*keys);
   }
   std::vector<std::string> addresses;
@@ -44,8 +43,7 @@ Result<void> Certificates::load(const Config& config, const FileContents& conten
     ports.push_back(listener.port);
     contexts.emplace_back();
     if (!listener.tls) continue;
-    auto context = TlsContext::make(listener, keys_, contents);
-    if (!context) return tl::unexpected(std::move(context.error()));
+    TRY(context, TlsContext::make(listener, keys_, contents));
     contexts.back() = std::move(*context);
   }
   addresses_ = std::move(addresses);

@@ -64,8 +64,7 @@ struct TlsContext::Callbacks {
 Result<std::shared_ptr<const TlsContext>> TlsContext::make(const ListenerConfig& listener,
                                                            std::shared_ptr<const TicketKeys> keys,
                                                            const FileContents& contents) {
-  auto files = make_listener_context(listener, contents);
-  if (!files) return tl::unexpected(std::move(files.error()));
+  TRY(files, make_listener_context(listener, contents));
   std::shared_ptr<TlsContext> context(
       new TlsContext(std::move(*files), *listener.tls, std::move(keys)));
   context->prepare(listener.websocket ? kHttpProtocol : kMqttProtocol);

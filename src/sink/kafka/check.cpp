@@ -72,10 +72,8 @@ std::optional<std::string> check_broker(const Settings& settings, Checklist& lis
 
 // Reads at the end of the first partition.
 Result<void> try_read(const Settings& settings, const std::string& topic) {
-  const auto consumer = Consumer::create(settings, {topic});
-  if (!consumer) return tl::unexpected(consumer.error());
-  const auto bounds = (*consumer)->client().bounds(topic, 0);
-  if (!bounds) return tl::unexpected(bounds.error());
+  const TRY(consumer, Consumer::create(settings, {topic}));
+  const TRY(bounds, (*consumer)->client().bounds(topic, 0));
   if (auto started = (*consumer)->start(0, bounds->high); !started) return started;
   const auto event = (*consumer)->next(0, 2 * kRequestTimeout);
   if (!event) return failure("Kafka does not respond to a fetch");

@@ -117,13 +117,12 @@ bool become_service_user() {
 
 Result<int> check_config(const Settings& settings) {
   if (const auto tls = make_broker_tls(settings.session); !tls) return tl::unexpected(tls.error());
-  if (const auto valid = check_properties(settings); !valid) return tl::unexpected(valid.error());
+  TRY(valid, check_properties(settings));
   return sink_print("The configuration is valid.\n");
 }
 
 Result<int> run(int argc, char** argv) {
-  const auto arguments = parse_arguments(argc, argv);
-  if (!arguments) return tl::unexpected(arguments.error());
+  const TRY(arguments, parse_arguments(argc, argv));
   const std::string_view action = arguments->action;
   if (action == "--help") return sink_print(kHelp);
   if (action == "--version")
@@ -135,10 +134,8 @@ Result<int> run(int argc, char** argv) {
     sink_warn(
         fmt::format("This is not the service's user, {}, so rights may be missing. Run it as root.",
                     kSinkServiceUser.name));
-  const auto text = read_service_file(path, kSinkServiceUser);
-  if (!text) return tl::unexpected(text.error());
-  auto settings = parse_settings(*text, path);
-  if (!settings) return tl::unexpected(settings.error());
+  const TRY(text, read_service_file(path, kSinkServiceUser));
+  TRY(settings, parse_settings(*text, path));
   if (action == "--check-config") return check_config(*settings);
   if (action == "--check") return run_check(*settings);
   if (action == "replay") {

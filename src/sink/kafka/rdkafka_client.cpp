@@ -120,8 +120,7 @@ Client::Client(std::string servers) : servers_(std::move(servers)) {}
 Result<std::unique_ptr<Client>> Client::create(const Settings& settings, Role role,
                                                Properties properties,
                                                const std::vector<std::string>& topics) {
-  const auto own = read_properties(settings);
-  if (!own) return tl::unexpected(own.error());
+  const TRY(own, read_properties(settings));
   properties.insert(properties.end(), {{"bootstrap.servers", settings.servers},
                                        {"client.id", "tandemq-kafka"},
                                        {"allow.auto.create.topics", "false"},
@@ -244,8 +243,7 @@ Result<void> Client::create_topic(const std::string& name, int replicas_min,
   int code = request_topic(name, replicas, settings);
   if (code == RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR ||
       code == RD_KAFKA_RESP_ERR_POLICY_VIOLATION) {
-    const auto servers = count_servers();
-    if (!servers) return tl::unexpected(servers.error());
+    const TRY(servers, count_servers());
     if (*servers < replicas) {
       replicas = *servers;
       code = request_topic(name, replicas, settings);
@@ -332,8 +330,7 @@ Result<void> check_properties(Settings settings) {
 Result<Topics> probe_kafka(const Settings& settings, const std::optional<Names>& names) {
   std::vector<std::string> topics = names ? written_topics(settings, *names) : out_topics(settings);
   for (const InRoute& route : settings.in) topics.push_back(route.topic);
-  const auto client = Client::create(settings, Client::Role::consumer, {}, topics);
-  if (!client) return tl::unexpected(client.error());
+  const TRY(client, Client::create(settings, Client::Role::consumer, {}, topics));
   return (*client)->describe();
 }
 

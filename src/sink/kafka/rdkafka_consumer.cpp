@@ -60,9 +60,8 @@ Result<std::unique_ptr<Consumer>> Consumer::create(const Settings& settings, Opt
                            {"queued.min.messages", share(100'000, 2'000)},
                            {"queued.max.messages.kbytes", share(32'768, 1'024)}};
   if (!options.group.empty()) properties.emplace_back("group.id", options.group);
-  auto client =
-      Client::create(settings, Client::Role::consumer, std::move(properties), {options.topic});
-  if (!client) return tl::unexpected(std::move(client.error()));
+  TRY(client,
+      Client::create(settings, Client::Role::consumer, std::move(properties), {options.topic}));
   return std::unique_ptr<Consumer>(new Consumer(std::move(*client), std::move(options)));
 }
 

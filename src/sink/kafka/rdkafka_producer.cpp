@@ -119,9 +119,8 @@ Producer::Producer(const Settings& settings, Names names, std::string id,
 Result<std::unique_ptr<Producer>> Producer::open(const Settings& settings, const Names& names,
                                                  std::string_view id_suffix) {
   std::string id = names.id + std::string(id_suffix);
-  auto client = Client::create(settings, Client::Role::producer, producer_properties(settings, id),
-                               written_topics(settings, names));
-  if (!client) return tl::unexpected(std::move(client.error()));
+  TRY(client, Client::create(settings, Client::Role::producer, producer_properties(settings, id),
+                             written_topics(settings, names)));
   std::unique_ptr<Producer> producer(
       new Producer(settings, names, std::move(id), std::move(*client)));
   Result<void> opened = producer->check_topics();
@@ -137,8 +136,7 @@ Result<void> Producer::check_topics() {
   const Properties position = {{"cleanup.policy", "compact"}, {"segment.bytes", "16777216"}};
   const Properties refused = {{"retention.ms", "-1"}, {"max.message.bytes", "1048588"}};
   for (int attempt = 1;; ++attempt) {
-    const auto topics = client_->describe();
-    if (!topics) return tl::unexpected(topics.error());
+    const TRY(topics, client_->describe());
     std::string error = first_error(*topics, out_topics(settings_));
     if (!error.empty()) return failure(error);
     for (const auto& [name, topic] : *topics) {
@@ -171,10 +169,8 @@ Result<void> Producer::fence() {
 // Markers and aborted records take offsets, so the search widens until it finds a position.
 Result<ExportPosition> Producer::read_position() {
   if (!settings_.exactly_once) return ExportPosition();
-  const auto bounds = client_->bounds(names_.id, 0);
-  if (!bounds) return tl::unexpected(bounds.error());
-  const auto consumer = Consumer::create(settings_, {names_.id});
-  if (!consumer) return tl::unexpected(consumer.error());
+  const TRY(bounds, client_->bounds(names_.id, 0));
+  const TRY(consumer, Consumer::create(settings_, {names_.id}));
   if (const auto topics = (*consumer)->client().describe(); !topics)
     return tl::unexpected(topics.error());
   for (std::int64_t count = 4;; count *= 16) {
@@ -355,8 +351,7 @@ Result<void> Producer::try_transaction() {
 }
 
 Result<bool> probe_write(const Settings& settings, const std::string& topic) {
-  const auto created = Client::create(settings, Client::Role::producer, {{"acks", "2"}}, {topic});
-  if (!created) return tl::unexpected(created.error());
+  const TRY(created, Client::create(settings, Client::Role::producer, {{"acks", "2"}}, {topic}));
   Client& client = **created;
   if (const auto topics = client.describe(); !topics) return tl::unexpected(topics.error());
   int code = produce_check(client, topic);

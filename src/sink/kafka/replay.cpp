@@ -47,8 +47,7 @@ class Replay {
 
   // Publishes the requested records that the partition has when this is called.
   Result<void> publish_partition(Consumer& consumer, std::int32_t partition) {
-    const auto bounds = consumer.client().bounds(request_.topic, partition, request_.since.ms);
-    if (!bounds) return tl::unexpected(bounds.error());
+    const TRY(bounds, consumer.client().bounds(request_.topic, partition, request_.since.ms));
     if (*bounds->at_time >= bounds->high) return {};
     if (auto started = consumer.start(partition, *bounds->at_time); !started) return started;
     for (std::int64_t next = *bounds->at_time; next < bounds->high && error_.empty();) {
@@ -149,10 +148,8 @@ class Replay {
 Result<int> run_replay(const Settings& settings, const ReplayRequest& request) {
   if (const auto checked = check_mqtt_topic(settings, request.prefix + "/{key}"); !checked)
     return failure("PREFIX: {}", checked.error().text);
-  const auto consumer = Consumer::create(settings, {request.topic});
-  if (!consumer) return tl::unexpected(consumer.error());
-  const auto topics = (*consumer)->client().describe();
-  if (!topics) return tl::unexpected(topics.error());
+  const TRY(consumer, Consumer::create(settings, {request.topic}));
+  const TRY(topics, (*consumer)->client().describe());
   const Result<TopicState>& topic = topics->at(request.topic);
   if (!topic) return tl::unexpected(topic.error());
   Replay replay(settings, request);

@@ -51,10 +51,8 @@ Result<int> run(int argc, char** argv) {
   if (action == "--help") return sink_print(kHelp);
   if (action == "--version")
     return sink_print(fmt::format("{} {}\n{}", kProgram, kVersion, verbose ? kComponents : ""));
-  const auto text = read_text_file(path);
-  if (!text) return tl::unexpected(text.error());
-  const auto settings = parse_postgresql_settings(*text, path);
-  if (!settings) return tl::unexpected(settings.error());
+  const TRY(text, read_text_file(path));
+  const TRY(settings, parse_postgresql_settings(*text, path));
   if (action == "--check-config") {
     if (const auto tls = make_broker_tls(settings->session); !tls)
       return tl::unexpected(tls.error());
