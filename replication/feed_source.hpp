@@ -1,5 +1,5 @@
 // FeedSource: executes FeedRequests. It reads older log records and snapshots from the Store, and
-// keeps a snapshot open from one piece to the next. Owned by LogSender or SiteFeed; one thread,
+// keeps a snapshot open from one piece to the next. Owned by LogSender or FollowerFeed; one thread,
 // which need not be the writing one.
 #pragma once
 

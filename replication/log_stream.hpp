@@ -1,8 +1,8 @@
 // LogStream: sends the log to the connected standby, or to a follower in its place. It finds where
 // the standby's log diverges from ours, then sends the records after that point, or a snapshot if
 // they are deleted or unreadable. Records come from memory, or the shell reads them from disk.
-// Timeouts belong to the owner, and commits to CommitQuorum. Pure; owned by Feed or SiteFeed, one
-// thread.
+// Timeouts belong to the owner, and commits to CommitQuorum. Pure; owned by Feed or FollowerFeed,
+// one thread.
 #pragma once
 
 #include "base/result.hpp"

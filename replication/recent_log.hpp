@@ -1,6 +1,6 @@
 // RecentLog: the end position of this node's log, and a cache of its last records. A standby that
 // keeps up gets its records from here instead of the disk. It holds up to 32 MB, and always the
-// last record. Pure; owned by Feed or SiteFeed, one thread.
+// last record. Pure; owned by Feed or FollowerFeed, one thread.
 #pragma once
 
 #include "journal/record.hpp"

@@ -41,8 +41,8 @@ void OtherSites::open() {
   followers_.clear();
   listen_ = node_.config().follower.listen;
   if (listen_.empty()) return;
-  const SiteFeed::Lead lead{term_, node_.data.state->terms(), node_.incarnation,
-                            node_.config().replication.full_sync_bytes_per_s};
+  const FollowerFeed::Lead lead{term_, node_.data.state->terms(), node_.incarnation,
+                                node_.config().replication.full_sync_bytes_per_s};
   SiteLogSender::Callbacks callbacks;
   callbacks.keep_log = [&runner = node_.runner](Lsn from, std::uint64_t allowance) {
     runner.keep_log(from, allowance);

@@ -24,7 +24,7 @@ constexpr Milliseconds kSiteReportInterval = 200ms;
 }  // namespace
 
 SiteLogSender::SiteLogSender(const Store& store, const Clock& clock, const Config& config,
-                             std::vector<std::string> secrets, SiteFeed::Lead lead,
+                             std::vector<std::string> secrets, FollowerFeed::Lead lead,
                              std::shared_ptr<Logger> log, Callbacks callbacks)
     : store_(store),
       clock_(clock),
@@ -264,8 +264,8 @@ void SiteLogSender::report() {
 }
 
 FollowerStatus SiteLogSender::status_of(const Remote& remote) const {
-  const SiteFeed::Status& feed = remote.feed.status();
-  const SiteFeed::Lag lag = remote.feed.lag(clock_.now());
+  const FollowerFeed::Status& feed = remote.feed.status();
+  const FollowerFeed::Lag lag = remote.feed.lag(clock_.now());
   FollowerStatus status;
   status.node = remote.node;
   status.address = remote.address;

@@ -1,5 +1,5 @@
 // SiteLogSender: the links to followers at other sites. It listens on follower.listen while this
-// node is the primary, and performs the I/O for the SiteFeed of each follower. It has its own
+// node is the primary, and performs the I/O for the FollowerFeed of each follower. It has its own
 // thread: the core thread only passes it the last committed position, and never waits for it.
 // Owned by OtherSites. The methods are for the core thread; the callbacks run on its own thread.
 #pragma once
@@ -12,8 +12,8 @@
 #include "os/worker_thread.hpp"
 #include "pair/node_status.hpp"
 #include "replication/duplicate_watch.hpp"
+#include "replication/follower_feed.hpp"
 #include "replication/peer_link.hpp"
-#include "replication/site_feed.hpp"
 
 #include <atomic>
 #include <functional>
@@ -38,8 +38,8 @@ class SiteLogSender {
   // Starts the thread that listens on follower.listen and feeds the followers. `secrets` are
   // NodeSettings::follower_keys.
   SiteLogSender(const Store& store, const Clock& clock, const Config& config,
-                std::vector<std::string> secrets, SiteFeed::Lead lead, std::shared_ptr<Logger> log,
-                Callbacks callbacks);
+                std::vector<std::string> secrets, FollowerFeed::Lead lead,
+                std::shared_ptr<Logger> log, Callbacks callbacks);
   ~SiteLogSender();
 
   // Allows the records up to `lsn` to be sent to the followers.
@@ -52,11 +52,11 @@ class SiteLogSender {
  private:
   using Link = std::shared_ptr<PeerLink>;
   struct Remote {
-    Remote(std::string name, const Store& store, const SiteFeed::Lead& lead)
+    Remote(std::string name, const Store& store, const FollowerFeed::Lead& lead)
         : node(std::move(name)), feed(store, lead) {}
 
     std::string node;
-    SiteFeed feed;
+    FollowerFeed feed;
     DuplicateWatch duplicates;
     Link link;  // Null while the follower is disconnected.
     std::string address;
@@ -84,7 +84,7 @@ class SiteLogSender {
   const Clock& clock_;
   const Config config_;
   std::vector<std::string> secrets_;
-  const SiteFeed::Lead lead_;
+  const FollowerFeed::Lead lead_;
   std::shared_ptr<Logger> log_;
   const Callbacks callbacks_;
   std::atomic<Lsn> committed_{0};

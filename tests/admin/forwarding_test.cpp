@@ -2,7 +2,7 @@
 
 #include "admin/commands/command.hpp"
 #include "tests/replication/two_nodes.hpp"
-#include "tests/sim/luck.hpp"
+#include "tests/sim/seeded_random.hpp"
 
 #include <algorithm>
 #include <atomic>

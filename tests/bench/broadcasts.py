@@ -113,7 +113,8 @@ def main():
     if ratios:
         print(f"FlashMQ: {theirs[0]:.2f} and {theirs[1]:.2f} µs, ratios {ratios[0]:.2f} and "
               f"{ratios[1]:.2f}")
-    return int(step_ms > step_budget_ms(options.sessions) or any(one > RATIO_MAX for one in ratios))
+    return int(step_ms > step_budget_ms(options.sessions) or
+               any(ratio > RATIO_MAX for ratio in ratios))
 
 
 if __name__ == "__main__":

@@ -41,12 +41,13 @@ def after_a_takeover(clients, rate, dead):
 
 
 def at_a_full_broker(clients, rate, frozen):
-    one = Daemon([f"--limits.max_connections={clients}", "--log.level=warn"])
+    broker = Daemon([f"--limits.max_connections={clients}", "--log.level=warn"])
     try:
-        return load(one.port, one.process.pid, "--connections", str(clients), "--rate", str(rate),
+        return load(broker.port, broker.process.pid, "--connections", str(clients), "--rate",
+                    str(rate),
                     "--harmed", str(frozen))
     finally:
-        one.remove()
+        broker.remove()
 
 
 def main():

@@ -73,10 +73,10 @@ def section(run, options):
 def commit(run):
     # Use all processors, because a single message spends most of its time waiting for a wake-up.
     with run.Broker("tandemq", cpus=os.sched_getaffinity(0)) as broker:
-        one = run.run_load(broker, f"commit --messages 2000 --dir {broker.directory.name}", 30)
-    rows = [[name, f"{one[f'fdatasync_{name}_us']:,.0f}", f"{one[f'puback_{name}_us']:,.0f}"]
+        result = run.run_load(broker, f"commit --messages 2000 --dir {broker.directory.name}", 30)
+    rows = [[name, f"{result[f'fdatasync_{name}_us']:,.0f}", f"{result[f'puback_{name}_us']:,.0f}"]
             for name in ("p50", "p99")]
-    rows.append(["Ratio of the medians (≤ 2)", "", f"{one['p50_ratio']:.2f}"])
+    rows.append(["Ratio of the medians (≤ 2)", "", f"{result['p50_ratio']:.2f}"])
     return ("\n## One message at a time, µs\n\n"
             + run.table(["", "Plain write and fdatasync", "PUBLISH to PUBACK"], rows))
 
@@ -96,17 +96,17 @@ def backlog(run):
     options = ["--memory.message_cache_bytes=256M", "--limits.max_queued_messages=1000000",
                "--limits.max_queued_bytes=2G"]
     with run.Broker("tandemq", options=options) as broker:
-        one = run.run_load(broker, f"backlog --connections 20 --messages {BACKLOG} --size 1024 "
-                           "--qos 1", 600)
-    rows = [["Messages published per second", f"{BACKLOG / one['publish_s']:,.0f}"],
-            ["Messages delivered per second", f"{BACKLOG / one['fetch_s']:,.0f}"],
+        result = run.run_load(broker, f"backlog --connections 20 --messages {BACKLOG} --size 1024 "
+                              "--qos 1", 600)
+    rows = [["Messages published per second", f"{BACKLOG / result['publish_s']:,.0f}"],
+            ["Messages delivered per second", f"{BACKLOG / result['fetch_s']:,.0f}"],
             [f"Resident memory while queueing, MB (< {BACKLOG_BUDGET_MB:,})",
-             f"{one['rss_queued_max'] / 1e6:,.0f}"],
+             f"{result['rss_queued_max'] / 1e6:,.0f}"],
             [f"Resident memory while draining, MB (< {BACKLOG_BUDGET_MB:,})",
-             f"{one['rss_drained_max'] / 1e6:,.0f}"],
-            ["Received", f"{one['received']:,.0f}"],
-            ["Lost", f"{one['lost']:,.0f}"],
-            ["Duplicated or out of order", f"{one['repeated']:,.0f}"]]
+             f"{result['rss_drained_max'] / 1e6:,.0f}"],
+            ["Received", f"{result['received']:,.0f}"],
+            ["Lost", f"{result['lost']:,.0f}"],
+            ["Duplicated or out of order", f"{result['repeated']:,.0f}"]]
     head = [f"{BACKLOG:,} messages of 1 KB for 20 offline sessions, "
             "memory.message_cache_bytes = 256 MB", ""]
     return "\n## A long backlog\n\n" + run.table(head, rows)

@@ -123,10 +123,10 @@ def fail(bench, site, leaves_transaction):
         bench.kafka.await_held(site.text)
         site.active.kill()
         bench.kafka.release()
-    heir = site.pair.standby
+    successor = site.pair.standby
     site.pair.kill()
-    wait_until(lambda: is_listening(heir.port), "the takeover", site.text)
-    site.pair.call_primary(heir)
+    wait_until(lambda: is_listening(successor.port), "the takeover", site.text)
+    site.pair.call_primary(successor)
     return time.monotonic()
 
 

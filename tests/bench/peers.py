@@ -121,9 +121,10 @@ def loads(run, seconds, rounds):
         what, arguments, _ = LOADS[0]
         note(f"{what}: a pair")
         with replicated.Pair(run, [*ROOM, "--replication.mode=written"]) as pair:
-            one = run.run_load(pair.primary, f"{arguments} --standby-pid {pair.standby.process.pid}",
-                               seconds)
-            found.setdefault(("pair", "tandemq"), []).append(one)
+            result = run.run_load(pair.primary,
+                                  f"{arguments} --standby-pid {pair.standby.process.pid}",
+                                  seconds)
+            found.setdefault(("pair", "tandemq"), []).append(result)
     rows = []
     for what, _, budget in [*LOADS[:1], ("pair", "", PAIR_BUDGET), *LOADS[1:]]:
         title = "the same in a pair, `written`, both nodes" if what == "pair" else what

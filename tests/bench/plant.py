@@ -264,7 +264,7 @@ def add_options(parser):
 
 def measure(run, options, measurements):
     """Returns the results of all rounds by measurement, and the measurements that have failed."""
-    found, failed = {one: [] for one in measurements}, set()
+    found, failed = {measurement: [] for measurement in measurements}, set()
     with contextlib.ExitStack() as stack:
         loads = Loads(run, options, stack)
         for turn in range(options.rounds):
@@ -293,7 +293,8 @@ def disk_cells(median, what, measurement, rate, size):
 
 
 def measurements_of(lines, writes, has_before=False):
-    return list(dict.fromkeys([one for line in lines for one in line.measurements(has_before)]
+    return list(dict.fromkeys([measurement for line in lines
+                               for measurement in line.measurements(has_before)]
                               + [one for _, one, _, _ in writes]))
 
 
@@ -310,7 +311,8 @@ def page_tables(run, options, names, writes=()):
     median = medians_of(found)
     result = run.table(PAGE_HEAD, [line.page_cells(median) for line in lines])
     if writes:
-        result += DISK_METHOD + run.table(DISK_HEAD, [disk_cells(median, *one) for one in writes])
+        result += DISK_METHOD + run.table(DISK_HEAD,
+                                          [disk_cells(median, *write) for write in writes])
     return result
 
 
@@ -336,7 +338,7 @@ def text(run, options):
     lines = [(name, line) for name in names for line in ROWS[name]]
     writes = WRITES if "disk" in names else []
     measurements = measurements_of([line for _, line in lines], writes, has_before)
-    if not run.FLASHMQ and any(one[1] == FLASHMQ for one in measurements):
+    if not run.FLASHMQ and any(measurement[1] == FLASHMQ for measurement in measurements):
         sys.exit("These rows need --flashmq=PATH. Give it, or choose other rows with --rows.")
     found, failed = measure(run, options, measurements)
     median = medians_of(found)

@@ -22,7 +22,7 @@ from support.ctl import ctl_of  # noqa: E402
 from support.monitoring import ANY_PORT, http_port, metrics, value  # noqa: E402
 from support.pair import Pair, as_shipped  # noqa: E402
 from support.ports import free_port  # noqa: E402
-from support.tls_client import Door, context  # noqa: E402
+from support.tls_client import TlsListener, context  # noqa: E402
 
 STEP_MAX_MS = 25
 BATCH = 200  # The clients that wait for their CONNACK together, each from its own address.
@@ -34,7 +34,7 @@ class Fleet:
     def __init__(self, stack, size):
         top = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-")))
         self.size, self.sockets = size, []
-        self.listener = Door(top)
+        self.listener = TlsListener(top)
         self.listener.asks_clients(crl=self.listener.authority.crl())
         ports = {"a": self.listener.port, "b": free_port()}
         self.pair = Pair(top, ANY_PORT, "--limits.max_connections=100000", mode="flushed",

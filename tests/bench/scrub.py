@@ -40,23 +40,24 @@ def fill(one, size):
 
 
 def main():
-    one = Daemon(["--store.sync=never", "--store.scrub_bytes_per_day=0"])
+    broker = Daemon(["--store.sync=never", "--store.scrub_bytes_per_day=0"])
     try:
-        fill(one, int(sys.argv[1] if len(sys.argv) > 1 else 50) * MB)
-        one.stop()
-        one.options = [f"--store.scrub_bytes_per_day={BYTES_PER_S * DAY_S}"]
-        one.start()
-        files = [*one.directory.glob("data/store/*.sst"), *one.directory.glob("data/store/records-*")]
+        fill(broker, int(sys.argv[1] if len(sys.argv) > 1 else 50) * MB)
+        broker.stop()
+        broker.options = [f"--store.scrub_bytes_per_day={BYTES_PER_S * DAY_S}"]
+        broker.start()
+        files = [*broker.directory.glob("data/store/*.sst"),
+                 *broker.directory.glob("data/store/records-*")]
         size = sum(len(path.read_bytes()) for path in files)  # Now they are in the page cache.
-        read_before, cpu_before = usage(one.process.pid)
+        read_before, cpu_before = usage(broker.process.pid)
         began = time.monotonic()
-        wait_until(lambda: time.sleep(0.25) or "scrubbed_ms_ago" in one.ask("status"), "a scrub",
+        wait_until(lambda: time.sleep(0.25) or "scrubbed_ms_ago" in broker.ask("status"), "a scrub",
                    timeout_s=60 + 2 * size / BYTES_PER_S)
         took_s = time.monotonic() - began
-        read, cpu = usage(one.process.pid)
-        one.stop()
+        read, cpu = usage(broker.process.pid)
+        broker.stop()
     finally:
-        one.remove()
+        broker.remove()
     read, cpu = read - read_before, cpu - cpu_before
     share = cpu / size * DEFAULT_BYTES_PER_DAY / DAY_S
     print(f"store: {size / MB:.0f} MB; read from the disk: {read / MB:.0f} MB in {took_s:.1f} s; "

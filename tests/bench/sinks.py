@@ -57,18 +57,18 @@ def fill(port, payload):
 def running_sink(postgres):
     """Yields a broker and its sink, which has a new table."""
     postgres.sql("DROP TABLE IF EXISTS mqtt")
-    one = Daemon(["--limits.max_queued_messages=1000000", "--auth.trust=sink address 127.0.0.1"])
+    broker = Daemon(["--limits.max_queued_messages=1000000", "--auth.trust=sink address 127.0.0.1"])
     try:
         with tempfile.TemporaryDirectory(prefix="bench-") as directory:
-            sink = Sink(pathlib.Path(directory), one.port, postgres)
+            sink = Sink(pathlib.Path(directory), broker.port, postgres)
             try:
                 sink.await_text("Connected to the broker")
-                yield one, sink
+                yield broker, sink
             finally:
                 sink.stop()
-        one.stop()
+        broker.stop()
     finally:
-        one.remove()
+        broker.remove()
 
 
 def measure(postgres, payload):

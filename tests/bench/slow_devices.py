@@ -24,7 +24,7 @@ from support.paths import TOOLS  # noqa: E402
 from support.ports import free_port  # noqa: E402
 from support.sessions import leave_subscribed, resume  # noqa: E402
 from support.slow_devices import SlowDevices  # noqa: E402
-from support.tls_client import Door  # noqa: E402
+from support.tls_client import TlsListener  # noqa: E402
 
 DELAY_S, LIMIT_S = 2.5, 75
 RATIO_MAX = 1.5
@@ -37,7 +37,7 @@ class Round:
         self.stack, self.options = stack, options
         self.directory = pathlib.Path(
             stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-")))
-        self.listener = Door(self.directory)
+        self.listener = TlsListener(self.directory)
         self.devices = stack.enter_context(SlowDevices(self.listener.authority, DELAY_S))
 
     def connect(self, title, port, began):

@@ -86,22 +86,24 @@ def count(program, namespace, options):
     """Returns the instructions per message, and the rate."""
     daemon.DAEMON = program
     messages = int(options.rate * options.seconds)
-    one = daemon.Daemon([], lambda directory: ["valgrind", "--tool=callgrind", "--instr-atstart=no",
-                                               f"--callgrind-out-file={directory / 'callgrind'}"])
+    broker = daemon.Daemon([],
+                           lambda directory: ["valgrind", "--tool=callgrind", "--instr-atstart=no",
+                                              f"--callgrind-out-file={directory / 'callgrind'}"])
     try:
         with contextlib.ExitStack() as stack:
             names = [f"node-{number:05}" for number in range(options.nodes)]
-            host, nodes = connect_all(stack, one, namespace, names)
-            set_counting(one, "on")
-            rate = send_data(one, host, nodes, [topic("NDATA", name, namespace) for name in names],
+            host, nodes = connect_all(stack, broker, namespace, names)
+            set_counting(broker, "on")
+            rate = send_data(broker, host, nodes,
+                             [topic("NDATA", name, namespace) for name in names],
                              options.rate, messages)
-            set_counting(one, "off")
-            one.stop()
-        lines = (one.directory / "callgrind").read_text().splitlines()
+            set_counting(broker, "off")
+            broker.stop()
+        lines = (broker.directory / "callgrind").read_text().splitlines()
         total = next(int(line.split()[1]) for line in lines if line.startswith("totals:"))
         return total / messages, rate
     finally:
-        one.remove()
+        broker.remove()
 
 
 def main():

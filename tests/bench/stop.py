@@ -18,21 +18,21 @@ WAIT_MAX_S = 2.5
 
 
 def measure(threads):
-    one = Daemon([f"--threads.net={threads}"])
+    broker = Daemon([f"--threads.net={threads}"])
     try:
-        with one.connected() as leaves, one.connected(), one.client():
+        with broker.connected() as leaves, broker.connected(), broker.client():
             began = time.monotonic()
             leaves.disconnect()
             with contextlib.suppress(ConnectionError):
                 wait_until(lambda: leaves.send(wire.pingreq()), "a write to fail")
             closed = time.monotonic()
-            one.stop()
+            broker.stop()
             close_s, stop_s = closed - began, time.monotonic() - closed
             print(f"threads.net={threads}: closed {close_s:.1f} s after DISCONNECT, "
                   f"stopped {stop_s:.1f} s after SIGTERM")
             return max(close_s, stop_s)
     finally:
-        one.remove()
+        broker.remove()
 
 
 if __name__ == "__main__":

@@ -77,9 +77,9 @@ def lose_host(pair):
 
 def switch_over(pair):
     """From the end of a client's connection to the next one."""
-    heir = pair.standby
+    successor = pair.standby
     with pair.connect("watcher") as watcher:
-        order = threading.Thread(target=heir.ctl, args=("switchover",))
+        order = threading.Thread(target=successor.ctl, args=("switchover",))
         order.start()
         while watcher.receive() is not None:
             pass
@@ -87,8 +87,8 @@ def switch_over(pair):
     pair.await_served()
     gap = time.monotonic() - began
     order.join()
-    assert heir.leads(), pair.text()
-    pair.call_primary(heir)
+    assert successor.leads(), pair.text()
+    pair.call_primary(successor)
     return gap
 
 
@@ -127,15 +127,15 @@ def crowd():
         add_sessions(pair, SESSIONS)
         asleep = idle_clients(pair, CLIENTS)
         pair.await_sync()
-        lost, heir = pair.primary, pair.standby
+        lost, successor = pair.primary, pair.standby
         began = time.monotonic()
         pair.lose_host(lost)
         pair.await_served()
         first = time.monotonic() - began
-        pair.call_primary(heir)
+        pair.call_primary(successor)
         again = connect_all_anew(pair, asleep)
         back = time.monotonic() - began
-        sessions = heir.status()["sessions"]
+        sessions = successor.status()["sessions"]
         for client in again:
             client.drop()
     return first, back, sessions

@@ -1,7 +1,7 @@
 // Random scripts of many clients against one broker. After every batch the State must be whole, at
 // the end the records alone must give the same State, and a model that knows only what was
 // acknowledged must find every promise kept.
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <array>
 #include <cstdint>
@@ -23,9 +23,9 @@ namespace {
 constexpr int kPeople = 8;
 constexpr int kTopics = 4;
 
-class Luck {
+class SeededRandom {
  public:
-  explicit Luck(std::uint32_t seed) : engine_(seed) {}
+  explicit SeededRandom(std::uint32_t seed) : engine_(seed) {}
   int below(int n) { return static_cast<int>(engine_() % static_cast<std::uint32_t>(n)); }
   bool once_in(int n) { return below(n) == 0; }
 
@@ -53,20 +53,20 @@ struct Watch {
 
 class Script {
  public:
-  explicit Script(std::uint32_t seed) : luck_(seed), lab_(config(luck_)) {
-    watcher_ = &lab_.join(v5("watcher", 1'000'000));
+  explicit Script(std::uint32_t seed) : random_(seed), fixture_(config(random_)) {
+    watcher_ = &fixture_.join(v5("watcher", 1'000'000));
     watcher_->subscribe("p/#", 2);
-    lab_.holds_commits = luck_.once_in(2);
+    fixture_.holds_commits = random_.once_in(2);
   }
 
   void run(int steps) {
     for (int i = 0; i < steps; ++i) {
-      lab_.batch([&] {
-        for (int n = luck_.below(4); n >= 0; --n) step(luck_.below(kPeople));
+      fixture_.batch([&] {
+        for (int n = random_.below(4); n >= 0; --n) step(random_.below(kPeople));
       });
-      if (lab_.holds_commits && luck_.once_in(3)) lab_.commit();
-      if (luck_.once_in(7)) lab_.advance(Milliseconds(luck_.below(8'000)));
-      if (luck_.once_in(5)) watch();
+      if (fixture_.holds_commits && random_.once_in(3)) fixture_.commit();
+      if (random_.once_in(7)) fixture_.advance(Milliseconds(random_.below(8'000)));
+      if (random_.once_in(5)) watch();
     }
     finish();
   }
@@ -89,11 +89,11 @@ class Script {
     std::map<std::uint16_t, std::pair<std::string, QoS>> sent;
   };
 
-  static Config config(Luck& luck) {
+  static Config config(SeededRandom& random) {
     Config config;
-    config.mqtt.queue_qos0 = luck.once_in(2);
-    config.mqtt.dead_letter_topic = luck.once_in(2) ? "dead" : "";
-    config.limits.max_inflight = static_cast<std::uint16_t>(1 + luck.below(5));
+    config.mqtt.queue_qos0 = random.once_in(2);
+    config.mqtt.dead_letter_topic = random.once_in(2) ? "dead" : "";
+    config.limits.max_inflight = static_cast<std::uint16_t>(1 + random.below(5));
     config.limits.receive_maximum = 1'000;
     return config;
   }
@@ -102,7 +102,7 @@ class Script {
     Person& person = people_[static_cast<std::size_t>(who)];
     if (person.client != nullptr && person.client->closed()) leave(person);
     if (person.client == nullptr) return come(person, who);
-    switch (luck_.below(12)) {
+    switch (random_.below(12)) {
       case 0:
         return depart(person);
       case 1:
@@ -112,7 +112,7 @@ class Script {
         return person.client->send(mqtt::Unsubscribe{60'000, {}, {filter()}});
       case 4:
         return person.client->send(
-            retained(topic(), luck_.once_in(3) ? "" : "kept", luck_.below(2), 59'999));
+            retained(topic(), random_.once_in(3) ? "" : "kept", random_.below(2), 59'999));
       case 5:
       case 6:
       case 7:
@@ -123,27 +123,27 @@ class Script {
   }
 
   void come(Person& person, int who) {
-    person.is_v5 = luck_.below(4) != 0;
+    person.is_v5 = random_.below(4) != 0;
     const std::string id = "c" + std::to_string(who);
-    const bool clean = luck_.once_in(6);
+    const bool clean = random_.once_in(6);
     mqtt::Connect packet =
         person.is_v5
-            ? v5(id, luck_.once_in(3) ? 0U : 1U + static_cast<unsigned>(luck_.below(20)), clean)
+            ? v5(id, random_.once_in(3) ? 0U : 1U + static_cast<unsigned>(random_.below(20)), clean)
             : v311(id, clean);
-    packet.keep_alive_s = static_cast<std::uint16_t>(luck_.below(3) * 10);
-    if (person.is_v5 && luck_.once_in(3))
+    packet.keep_alive_s = static_cast<std::uint16_t>(random_.below(3) * 10);
+    if (person.is_v5 && random_.once_in(3))
       packet.properties.add(PropertyId::receive_maximum,
-                            1U + static_cast<unsigned>(luck_.below(3)));
-    if (person.is_v5 && luck_.once_in(6))
+                            1U + static_cast<unsigned>(random_.below(3)));
+    if (person.is_v5 && random_.once_in(6))
       packet.properties.add(PropertyId::maximum_packet_size, 60U);
-    if (luck_.once_in(3)) {
+    if (random_.once_in(3)) {
       mqtt::Will last =
-          will(topic(), "gone", person.is_v5 ? static_cast<unsigned>(luck_.below(9)) : 0U);
-      last.qos = static_cast<QoS>(luck_.below(3));
-      last.retain = luck_.once_in(4);
+          will(topic(), "gone", person.is_v5 ? static_cast<unsigned>(random_.below(9)) : 0U);
+      last.qos = static_cast<QoS>(random_.below(3));
+      last.retain = random_.once_in(4);
       packet = with_will(std::move(packet), std::move(last));
     }
-    person.client = &lab_.connect(std::move(packet));
+    person.client = &fixture_.connect(std::move(packet));
   }
 
   void leave(Person& person) {
@@ -154,7 +154,7 @@ class Script {
 
   void depart(Person& person) {
     harvest(person);
-    if (luck_.once_in(2)) {
+    if (random_.once_in(2)) {
       person.client->lose();
     } else {
       person.client->disconnect();
@@ -163,32 +163,32 @@ class Script {
     person.sent.clear();
   }
 
-  std::string topic() { return "t/" + std::to_string(luck_.below(kTopics)); }
+  std::string topic() { return "t/" + std::to_string(random_.below(kTopics)); }
   std::string filter() {
     constexpr std::array<const char*, 7> kFilters = {"t/#", "t/1", "+/2",         "$share/g/t/+",
                                                      "#",   "p/+", "$share/h/p/#"};
-    return kFilters[static_cast<std::size_t>(luck_.below(static_cast<int>(kFilters.size())))];
+    return kFilters[static_cast<std::size_t>(random_.below(static_cast<int>(kFilters.size())))];
   }
 
   void subscribe(Person& person) {
-    mqtt::SubscribeEntry wanted = entry(filter(), luck_.below(3));
-    if (person.is_v5 && !wanted.filter.starts_with("$share")) wanted.no_local = luck_.once_in(4);
-    if (person.is_v5) wanted.retain_handling = static_cast<std::uint8_t>(luck_.below(3));
+    mqtt::SubscribeEntry wanted = entry(filter(), random_.below(3));
+    if (person.is_v5 && !wanted.filter.starts_with("$share")) wanted.no_local = random_.once_in(4);
+    if (person.is_v5) wanted.retain_handling = static_cast<std::uint8_t>(random_.below(3));
     mqtt::Subscribe packet{60'001, {}, {std::move(wanted)}};
-    if (person.is_v5 && luck_.once_in(3))
+    if (person.is_v5 && random_.once_in(3))
       packet.properties.add(PropertyId::subscription_identifier, 3U);
     person.client->send(std::move(packet));
   }
 
   void publish(Person& person) {
-    const auto qos = luck_.below(3);
+    const auto qos = random_.below(3);
     const std::string payload = std::to_string(++number_);
     const std::uint16_t id = qos == 0 ? std::uint16_t{0} : person.next_id++;
-    if (luck_.once_in(3))
+    if (random_.once_in(3))
       return person.client->send(
           with(message(topic(), payload, qos, id), PropertyId::message_expiry_interval, 3U));
     if (qos > 0) person.sent[id] = {payload, static_cast<QoS>(qos)};
-    person.client->send(message("p/" + std::to_string(luck_.below(kTopics)), payload, qos, id));
+    person.client->send(message("p/" + std::to_string(random_.below(kTopics)), payload, qos, id));
   }
 
   // Reads what has come: learns which messages are acknowledged, answers most deliveries.
@@ -207,8 +207,8 @@ class Script {
       }
       const auto* message = std::get_if<mqtt::Publish>(&packet);
       if (!answers || message == nullptr || message->qos == QoS::at_most_once) continue;
-      if (luck_.once_in(8)) continue;  // Forgotten, until the next connection.
-      const bool fits = !luck_.once_in(100);
+      if (random_.once_in(8)) continue;  // Forgotten, until the next connection.
+      const bool fits = !random_.once_in(100);
       const bool once = (message->qos == QoS::at_least_once) == fits;
       person.client->send(ack(once ? PacketType::puback : PacketType::pubrec, message->packet_id));
     }
@@ -232,25 +232,25 @@ class Script {
         watcher_->send(ack(PacketType::pubcomp, release->packet_id));
       }
     }
-    if (!luck_.once_in(6)) return;
+    if (!random_.once_in(6)) return;
     watcher_->lose();
-    watcher_ = &lab_.connect(v5("watcher", 1'000'000));
+    watcher_ = &fixture_.connect(v5("watcher", 1'000'000));
   }
 
   void finish() {
-    lab_.holds_commits = false;
-    lab_.commit();
+    fixture_.holds_commits = false;
+    fixture_.commit();
     for (Person& person : people_)
       if (person.client != nullptr) harvest(person);
     for (int i = 0; i < 50; ++i) watch();
     for (std::size_t left = 1; left > 0 && !watcher_->closed();) {
-      left = lab_.state().find_session("watcher")->outgoing.size();
+      left = fixture_.state().find_session("watcher")->outgoing.size();
       watch();
     }
   }
 
-  Luck luck_;
-  Lab lab_;
+  SeededRandom random_;
+  Fixture fixture_;
   Client* watcher_ = nullptr;
   Watch watch_;
   std::set<std::uint16_t> open_;  // QoS 2 ids that the watcher holds.

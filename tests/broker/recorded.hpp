@@ -1,7 +1,7 @@
-// Reads the timeline entries that the broker of a Lab has recorded, without taking them.
+// Reads the timeline entries that the broker of a Fixture has recorded, without taking them.
 #pragma once
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 #include "timeline/recorder.hpp"
 
 #include <vector>
@@ -10,8 +10,8 @@ namespace tandemq {
 
 // Returns the entries of the given kinds, oldest first.
 template <class... Kinds>
-std::vector<timeline::Entry> recorded(Lab& lab, Kinds... kinds) {
-  timeline::Recorder copy = lab.context().telemetry.notes.recorder;
+std::vector<timeline::Entry> recorded(Fixture& fixture, Kinds... kinds) {
+  timeline::Recorder copy = fixture.context().telemetry.notes.recorder;
   std::vector<timeline::Entry> entries = copy.take();
   std::erase_if(entries, [&](const timeline::Entry& one) { return ((one.kind != kinds) && ...); });
   return entries;

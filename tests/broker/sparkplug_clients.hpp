@@ -1,7 +1,7 @@
-// Sparkplug hosts and edge nodes for a Lab. All nodes are in the group "g".
+// Sparkplug hosts and edge nodes for a Fixture. All nodes are in the group "g".
 #pragma once
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <string>
 
@@ -35,23 +35,23 @@ inline mqtt::Connect host_connect(const std::string& client_id = "scada") {
 }
 
 // Returns a host that has subscribed and is online.
-inline Client& join_host(Lab& lab) {
-  Client& host = lab.join(host_connect());
+inline Client& join_host(Fixture& fixture) {
+  Client& host = fixture.join(host_connect());
   host.subscribe("spBv1.0/g/#");
   host.publish(retained(kState, kOnline));
   return host;
 }
 
 // Returns a node that has subscribed to its commands. Each bdSeq has another client id.
-inline Client& join_node(Lab& lab, const std::string& name, int bd_seq) {
-  Client& node = lab.join(with_will(v5(name + "-" + std::to_string(bd_seq)),
-                                    will(topic_of("NDEATH", name), death(bd_seq))));
+inline Client& join_node(Fixture& fixture, const std::string& name, int bd_seq) {
+  Client& node = fixture.join(with_will(v5(name + "-" + std::to_string(bd_seq)),
+                                        will(topic_of("NDEATH", name), death(bd_seq))));
   node.subscribe(topic_of("NCMD", name));
   return node;
 }
 
-inline Client& born_node(Lab& lab, const std::string& name, int bd_seq) {
-  Client& node = join_node(lab, name, bd_seq);
+inline Client& born_node(Fixture& fixture, const std::string& name, int bd_seq) {
+  Client& node = join_node(fixture, name, bd_seq);
   node.publish(topic_of("NBIRTH", name), birth(bd_seq));
   return node;
 }

@@ -1,79 +1,79 @@
 #include "core/primary.hpp"
 
 #include "recovery/recover.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <random>
 
 using namespace tandemq;
 
 TEST_CASE("the records of a primary follow each other, and an empty batch makes none") {
-  Lab lab;
-  Client& client = lab.join(v5("c", 10));
-  const std::size_t before = lab.records().size();
+  Fixture fixture;
+  Client& client = fixture.join(v5("c", 10));
+  const std::size_t before = fixture.records().size();
   client.send(mqtt::Ping{});
   CHECK(client.next() == "PINGRESP");
-  CHECK(lab.records().size() == before);
+  CHECK(fixture.records().size() == before);
   client.subscribe("t");
-  REQUIRE(lab.records().size() == before + 1);
-  CHECK(lab.records().back().position.lsn == lab.primary().position().lsn);
+  REQUIRE(fixture.records().size() == before + 1);
+  CHECK(fixture.records().back().position.lsn == fixture.primary().position().lsn);
 }
 
 TEST_CASE("many steps of one batch make one record") {
-  Lab lab;
-  Client& client = lab.join(v5("c", 10));
-  const std::size_t before = lab.records().size();
-  lab.batch([&] {
+  Fixture fixture;
+  Client& client = fixture.join(v5("c", 10));
+  const std::size_t before = fixture.records().size();
+  fixture.batch([&] {
     for (std::uint16_t i = 1; i <= 9; ++i)
       client.send(mqtt::Subscribe{i, {}, {entry("t/" + std::to_string(i))}});
   });
-  CHECK(lab.records().size() == before + 1);
+  CHECK(fixture.records().size() == before + 1);
   CHECK(client.all().size() == 9);
 }
 
 TEST_CASE("a primary behind an old log does not hold what waits for no new record") {
-  Lab lab;
-  lab.join(v5("c", 10));
-  lab.restart();
-  lab.holds_commits = true;
-  Client& client = lab.connect(v5("d"));
+  Fixture fixture;
+  fixture.join(v5("c", 10));
+  fixture.restart();
+  fixture.holds_commits = true;
+  Client& client = fixture.connect(v5("d"));
   client.send(mqtt::Unsubscribe{1, {}, {"t"}});
   client.send(ack(mqtt::PacketType::pubrel, 9));
   CHECK(client.all() == std::vector<std::string>{"CONNACK", "UNSUBACK #1 0x11", "PUBCOMP #9"});
 }
 
 TEST_CASE("commits that come together release everything up to them") {
-  Lab lab;
-  lab.holds_commits = true;
-  Client& a = lab.connect(v5("a", 10));
-  Client& b = lab.connect(v5("b", 10));
-  CHECK(lab.primary().gate().held_count() == 2);
-  lab.commit();
+  Fixture fixture;
+  fixture.holds_commits = true;
+  Client& a = fixture.connect(v5("a", 10));
+  Client& b = fixture.connect(v5("b", 10));
+  CHECK(fixture.primary().gate().held_count() == 2);
+  fixture.commit();
   CHECK(a.next() == "CONNACK");
   CHECK(b.next() == "CONNACK");
-  CHECK(lab.primary().gate().held_count() == 0);
+  CHECK(fixture.primary().gate().held_count() == 0);
 }
 
 TEST_CASE("a batch without a record waits for the records before it if it depends on them") {
-  Lab lab;
-  Client& receiver = lab.join(v5("r", 10));
+  Fixture fixture;
+  Client& receiver = fixture.join(v5("r", 10));
   receiver.subscribe("t", 1);
-  Client& first = lab.join(v5("p", 10));
-  lab.holds_commits = true;
+  Client& first = fixture.join(v5("p", 10));
+  fixture.holds_commits = true;
   first.send(message("t", "x", 2, 5));
   first.lose();
-  Client& again = lab.connect(v5("p", 10));
+  Client& again = fixture.connect(v5("p", 10));
   mqtt::Publish repeated = message("t", "x", 2, 5);
   repeated.dup = true;
   again.send(repeated);  // Taken before, but perhaps not yet durable.
   CHECK(again.next().empty());
-  lab.commit();
+  fixture.commit();
   CHECK(again.all() == std::vector<std::string>{"CONNACK present", "PUBREC #5"});
 }
 
 namespace {
 
-// A primary without a lab around it, which decides by itself when a batch is at once.
+// A primary without a fixture around it, which decides by itself when a batch is at once.
 struct Bare {
   Bare() {
     const auto access = std::make_shared<const Access>(Policy{Anonymous::everywhere, {}, {}});
@@ -218,15 +218,15 @@ TEST_CASE("a round begins early when there is much to write, but one at a time")
 }
 
 TEST_CASE("a queue that was empty at a restart goes on behind the same log") {
-  Lab lab;
-  Client& client = lab.join(v5("c", 1'000));
+  Fixture fixture;
+  Client& client = fixture.join(v5("c", 1'000));
   client.subscribe("t", 1);
-  lab.join(v5("p")).publish("t", "1", 1);
+  fixture.join(v5("p")).publish("t", "1", 1);
   CHECK(client.next_acknowledged() == "t 1 q1 #1");
-  lab.advance(3s);  // The tables know nothing of the message, the log does.
-  lab.restart();
-  Client& again = lab.join(v5("c", 1'000));
-  lab.join(v5("p")).publish("t", "2", 1);
+  fixture.advance(3s);  // The tables know nothing of the message, the log does.
+  fixture.restart();
+  Client& again = fixture.join(v5("c", 1'000));
+  fixture.join(v5("p")).publish("t", "2", 1);
   CHECK(again.next() == "t 2 q1 #1");
 }
 
@@ -252,15 +252,17 @@ TEST_CASE("the first record of a primary begins its term, and no other does") {
 }
 
 TEST_CASE("a primary that rests seals nothing, and what says goodbye leaves without a record") {
-  Lab lab;
-  Client& client = lab.join(v5("c", 10));
+  Fixture fixture;
+  Client& client = fixture.join(v5("c", 10));
   client.subscribe("t");
-  const Position before = lab.primary().position();
-  lab.primary().set_frozen(true);
-  CHECK(lab.primary().next_due().is_never());
-  lab.batch([&] { lab.primary().broker().disconnect_clients(lab.now, lab.primary().effects()); });
+  const Position before = fixture.primary().position();
+  fixture.primary().set_frozen(true);
+  CHECK(fixture.primary().next_due().is_never());
+  fixture.batch([&] {
+    fixture.primary().broker().disconnect_clients(fixture.now, fixture.primary().effects());
+  });
   CHECK(client.next() == "closed");
-  CHECK(lab.primary().position() == before);
+  CHECK(fixture.primary().position() == before);
 }
 
 TEST_CASE("a released State is the result of the log, wherever the round of the tables was") {

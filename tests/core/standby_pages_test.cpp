@@ -1,7 +1,7 @@
 // A standby applies large records and collects large rounds in pages.
 #include "core/standby.hpp"
 
-#include "tests/core/standby_lab.hpp"
+#include "tests/core/standby_fixture.hpp"
 #include "tests/session/mutations.hpp"
 
 #include <memory>
@@ -19,7 +19,7 @@ constexpr std::uint32_t kPagedSessions = 3'000;
 
 // Record 7 opens many sessions, and record 8 is small. The standby has records 4 to 6, and has
 // begun to apply record 7.
-struct PagedStandby : StandbyLab {
+struct PagedStandby : StandbyFixture {
   PagedStandby() {
     standby = std::make_unique<Standby>(state, config, log.position(3), 2, Term{1, 1},
                                         [] { return true; });
@@ -47,50 +47,50 @@ struct PagedStandby : StandbyLab {
 }  // namespace
 
 TEST_CASE("a half-applied record is not logged, and later frames wait for it, except pings") {
-  PagedStandby lab;
-  lab.take(lab.log.frame(8, 8));
-  lab.take(StateDigest{8, 0, 100, lab.log.state.digest(0, 100)});
-  lab.take(Ping{8, true, 1});
-  CHECK(lab.answers() == std::vector{Durable{6, 6, 6, 1}});
-  CHECK_FALSE(lab.standby->in_sync());
-  CHECK(lab.standby->take_records().empty());
-  CHECK_FALSE(lab.standby->take_tables());
-  CHECK(lab.finish_pages() > 1);
-  CHECK(lab.standby->take_records().size() == 2);
-  CHECK(lab.state.digest() == lab.log.state.digest());
-  CHECK(frames_of<StateDigest>(lab.standby->take_frames()).size() == 1);
-  CHECK_FALSE(lab.standby->differs());
-  lab.take(Ping{8, true, 2});
-  CHECK(lab.standby->in_sync());
+  PagedStandby fixture;
+  fixture.take(fixture.log.frame(8, 8));
+  fixture.take(StateDigest{8, 0, 100, fixture.log.state.digest(0, 100)});
+  fixture.take(Ping{8, true, 1});
+  CHECK(fixture.answers() == std::vector{Durable{6, 6, 6, 1}});
+  CHECK_FALSE(fixture.standby->in_sync());
+  CHECK(fixture.standby->take_records().empty());
+  CHECK_FALSE(fixture.standby->take_tables());
+  CHECK(fixture.finish_pages() > 1);
+  CHECK(fixture.standby->take_records().size() == 2);
+  CHECK(fixture.state.digest() == fixture.log.state.digest());
+  CHECK(frames_of<StateDigest>(fixture.standby->take_frames()).size() == 1);
+  CHECK_FALSE(fixture.standby->differs());
+  fixture.take(Ping{8, true, 2});
+  CHECK(fixture.standby->in_sync());
 }
 
 TEST_CASE("a standby that loses its link applies all records that have arrived") {
-  PagedStandby lab;
-  lab.take(lab.log.frame(8, 8));
-  lab.standby->disconnected();
-  CHECK(lab.standby->end() == lab.log.position(8));
-  CHECK(lab.standby->take_records().size() == 2);
-  CHECK(lab.state.session_count() == lab.log.state.session_count());
+  PagedStandby fixture;
+  fixture.take(fixture.log.frame(8, 8));
+  fixture.standby->disconnected();
+  CHECK(fixture.standby->end() == fixture.log.position(8));
+  CHECK(fixture.standby->take_records().size() == 2);
+  CHECK(fixture.state.session_count() == fixture.log.state.session_count());
 }
 
 TEST_CASE("a round in pages has the rows of its position, also if a promotion ends it") {
-  PagedStandby lab;
-  lab.finish_pages();
-  lab.write();
-  CHECK_FALSE(lab.standby->take_tables());
-  lab.take(lab.log.frame(8, 8, 8));
-  CHECK(lab.standby->end().lsn == 7);
+  PagedStandby fixture;
+  fixture.finish_pages();
+  fixture.write();
+  CHECK_FALSE(fixture.standby->take_tables());
+  fixture.take(fixture.log.frame(8, 8, 8));
+  CHECK(fixture.standby->end().lsn == 7);
   std::optional<TableChanges> changes;
   SUBCASE("ticks") {
-    CHECK(lab.finish_pages() > 10);
-    CHECK(lab.standby->end().lsn == 8);
-    changes = lab.standby->take_tables();
+    CHECK(fixture.finish_pages() > 10);
+    CHECK(fixture.standby->end().lsn == 8);
+    changes = fixture.standby->take_tables();
   }
   SUBCASE("a promotion") {
-    lab.standby->disconnected();
-    changes = lab.standby->finish_tables();
+    fixture.standby->disconnected();
+    changes = fixture.standby->finish_tables();
   }
   REQUIRE(changes);
-  CHECK(changes->at == lab.log.position(7));
+  CHECK(changes->at == fixture.log.position(7));
   CHECK(std::ranges::count(changes->puts, Table::sessions, &TableRow::table) == kPagedSessions + 1);
 }

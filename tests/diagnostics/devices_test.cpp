@@ -1,6 +1,6 @@
 #include "diagnostics/devices.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 #include "tests/broker/packets.hpp"
 #include "tests/broker/recorded.hpp"
 
@@ -15,25 +15,25 @@ using namespace tandemq;
 namespace {
 
 // Walks all pages, and calls `between` after each with its number.
-std::map<std::string, DeviceReport> devices_of(Lab& lab,
+std::map<std::string, DeviceReport> devices_of(Fixture& fixture,
                                                const std::function<void(int)>& between = nullptr) {
   std::map<std::string, DeviceReport> devices;
   int page = 0;
-  LastVisits visits = last_visits(recorded(lab, timeline::Kind::connected,
+  LastVisits visits = last_visits(recorded(fixture, timeline::Kind::connected,
                                            timeline::Kind::disconnected, timeline::Kind::refused));
   for (DeviceCursor cursor; !cursor.done;) {
-    for (const DeviceReport& one : list_devices(lab.context(), visits, cursor))
+    for (const DeviceReport& one : list_devices(fixture.context(), visits, cursor))
       CHECK(devices.emplace(one.client_id, one).second);
     if (between) between(++page);
   }
   return devices;
 }
 
-Client& join_as_tandemqctl(Lab& lab, const char* client_id) {
+Client& join_as_tandemqctl(Fixture& fixture, const char* client_id) {
   Origin origin;
   origin.admin = true;
   origin.address = kAdminClientAddress;
-  Client& client = lab.open(origin);
+  Client& client = fixture.open(origin);
   client.send(v5(client_id));
   REQUIRE(client.next().starts_with("CONNACK"));
   return client;
@@ -42,19 +42,19 @@ Client& join_as_tandemqctl(Lab& lab, const char* client_id) {
 }  // namespace
 
 TEST_CASE("devices are connected clients, offline sessions and visitors, with their reasons") {
-  Lab lab;
-  Client& here = lab.join(v5("here"));
-  Client& away = lab.join(v5("away", 3'600));
+  Fixture fixture;
+  Client& here = fixture.join(v5("here"));
+  Client& away = fixture.join(v5("away", 3'600));
   away.subscribe("orders", 1);
   away.lose();
-  const Instant left_at = lab.now;
-  lab.advance(1s);
-  lab.join(v5("visitor")).disconnect();
+  const Instant left_at = fixture.now;
+  fixture.advance(1s);
+  fixture.join(v5("visitor")).disconnect();
   here.publish("orders", "x", 1);
-  join_as_tandemqctl(lab, "tandemqctl-1");
-  join_as_tandemqctl(lab, "tandemqctl-2").disconnect();
+  join_as_tandemqctl(fixture, "tandemqctl-1");
+  join_as_tandemqctl(fixture, "tandemqctl-2").disconnect();
 
-  const auto devices = devices_of(lab);
+  const auto devices = devices_of(fixture);
   REQUIRE(devices.size() == 3);
   CHECK(devices.at("here").connected);
   CHECK(devices.at("here").reason.empty());
@@ -68,21 +68,21 @@ TEST_CASE("devices are connected clients, offline sessions and visitors, with th
 }
 
 TEST_CASE("a refused client is an offline device") {
-  Lab lab(quiet(), {Anonymous::nowhere, {}, {}});
-  lab.connect(v5("stranger"));
-  lab.advance(5s);
-  CHECK(devices_of(lab).at("stranger").reason.starts_with("It was refused: "));
+  Fixture fixture(quiet(), {Anonymous::nowhere, {}, {}});
+  fixture.connect(v5("stranger"));
+  fixture.advance(5s);
+  CHECK(devices_of(fixture).at("stranger").reason.starts_with("It was refused: "));
 }
 
 TEST_CASE("a device that leaves or returns during the walk is listed once") {
-  Lab lab;
-  Client& leaves = lab.join(v5("leaves"));
-  lab.join(v5(std::string(600, 'x')));
-  lab.join(v5("returns")).disconnect();
-  const auto devices = devices_of(lab, [&](int page) {
+  Fixture fixture;
+  Client& leaves = fixture.join(v5("leaves"));
+  fixture.join(v5(std::string(600, 'x')));
+  fixture.join(v5("returns")).disconnect();
+  const auto devices = devices_of(fixture, [&](int page) {
     if (page != 1) return;
     leaves.disconnect();
-    lab.join(v5("returns"));
+    fixture.join(v5("returns"));
   });
   CHECK(devices.size() == 3);
   CHECK(devices.at("returns").connected);

@@ -2,7 +2,7 @@
 
 #include "config/listeners/listener_url.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 #include "tests/broker/recorded.hpp"
 #include "topic/name.hpp"
 
@@ -38,17 +38,17 @@ std::string line_of(const HistoryRow& row) {
   return line + (row.lsn != 0 ? " log" : "");
 }
 
-Explained explain(Lab& lab, const std::string& client_id, const std::string& topic = {}) {
-  const BrokerContext& context = lab.context();
-  ClientSnapshot snapshot = snapshot_client(context, client_id, topic, lab.now);
+Explained explain(Fixture& fixture, const std::string& client_id, const std::string& topic = {}) {
+  const BrokerContext& context = fixture.context();
+  ClientSnapshot snapshot = snapshot_client(context, client_id, topic, fixture.now);
   std::vector<HistoryRow> ring;
   while (!snapshot.cursor.done)
     for (HistoryRow& row :
-         context.telemetry.history.page(snapshot.cursor, 3, lab.primary().effects().next_lsn))
+         context.telemetry.history.page(snapshot.cursor, 3, fixture.primary().effects().next_lsn))
       ring.push_back(std::move(row));
   LogTrail trail(client_id, snapshot.session_id, 1'000);
-  for (const Record& record : lab.records()) trail.add_record(*open_record(record.bytes));
-  auto entries = recorded(lab, timeline::Kind::connected, timeline::Kind::disconnected,
+  for (const Record& record : fixture.records()) trail.add_record(*open_record(record.bytes));
+  auto entries = recorded(fixture, timeline::Kind::connected, timeline::Kind::disconnected,
                           timeline::Kind::refused, timeline::Kind::denied, timeline::Kind::dropped);
   std::erase_if(entries, [&](const timeline::Entry& one) { return one.subject != client_id; });
   const auto rows = merge_timeline(merge(std::move(ring), trail.rows()), entries);
@@ -67,35 +67,35 @@ Explained explain(Lab& lab, const std::string& client_id, const std::string& top
 }  // namespace
 
 TEST_CASE("what was delivered and acknowledged is told once, with its record") {
-  Lab lab;
-  Client& client = lab.join(v5("c", 100));
+  Fixture fixture;
+  Client& client = fixture.join(v5("c", 100));
   client.subscribe("t", 2);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   publisher.publish("t", "a", 1);
   publisher.publish("t", "b", 2);
   publisher.publish("t", "c");
   while (!client.next_acknowledged().empty()) {
   }
-  const Explained told = explain(lab, "c");
+  const Explained told = explain(fixture, "c");
   CHECK(told.rows == Lines{"session opened log", "SUBSCRIBE (t) log", "PUBLISH out #1 t log",
                            "PUBLISH out #2 t log", "PUBLISH out t", "PUBACK in #1 t log",
                            "PUBREC in #2 t log", "PUBCOMP in #2 t log"});
   CHECK(told.says("No message is in flight to it, and none waits for it."));
-  CHECK(explain(lab, "p").rows == Lines{"session opened", "PUBLISH in #1 t", "PUBLISH in #2 t",
-                                        "PUBREL in #2", "PUBLISH in t"});
+  CHECK(explain(fixture, "p").rows == Lines{"session opened", "PUBLISH in #1 t", "PUBLISH in #2 t",
+                                            "PUBREL in #2", "PUBLISH in t"});
 }
 
 TEST_CASE("after a restart the log still says what happened before") {
-  Lab lab;
-  Client& client = lab.join(v5("c", 100));
+  Fixture fixture;
+  Client& client = fixture.join(v5("c", 100));
   client.subscribe("t", 2);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   publisher.publish("t", "a", 1);
   CHECK(client.next_acknowledged() == "t a q1 #1");
   publisher.publish("t", "b", 2);
   client.send(ack(PacketType::pubrec, 2));
-  lab.restart();
-  const Explained told = explain(lab, "c");
+  fixture.restart();
+  const Explained told = explain(fixture, "c");
   CHECK(told.rows == Lines{"session opened log", "SUBSCRIBE (t) log", "PUBLISH out #1 t log",
                            "PUBACK in #1 t log", "PUBLISH out #2 t log", "PUBREC in #2 t log",
                            "disconnected (the broker stopped) log"});
@@ -104,21 +104,21 @@ TEST_CASE("after a restart the log still says what happened before") {
   CHECK(
       told.says("Packet id 2 (QoS 2, topic 't') was received by it at T+0 and waits for PUBCOMP; "
                 "it is sent again when the client is back."));
-  Client& back = lab.join(v5("c", 100));
+  Client& back = fixture.join(v5("c", 100));
   CHECK(back.next() == "PUBREL #2");
-  CHECK(explain(lab, "c").rows.back() == "PUBREL out #2 t");
+  CHECK(explain(fixture, "c").rows.back() == "PUBREL out #2 t");
 }
 
 TEST_CASE("what waits for a client that is away says since when, and QoS 0 that it is not kept") {
-  Lab lab;
-  Client& client = lab.join(v5("c", 100));
+  Fixture fixture;
+  Client& client = fixture.join(v5("c", 100));
   client.subscribe("t", 1);
   client.disconnect();
-  lab.advance(5s);
-  Client& publisher = lab.join(v5("p"));
+  fixture.advance(5s);
+  Client& publisher = fixture.join(v5("p"));
   publisher.publish("t", "a", 1);
   publisher.publish("t", "b");
-  const Explained told = explain(lab, "c", "t");
+  const Explained told = explain(fixture, "c", "t");
   CHECK(told.rows[told.rows.size() - 2] == "queued t (the client was not connected) log");
   CHECK(told.rows.back() ==
         "not queued t (QoS 0, and the client was not connected; mqtt.queue_qos0 is off)");
@@ -132,12 +132,12 @@ TEST_CASE("what waits for a client that is away says since when, and QoS 0 that 
 }
 
 TEST_CASE("a full window is named with the limit that makes it full") {
-  Lab lab;
-  Client& client = lab.join(with(v5("c", 100), PropertyId::receive_maximum, 2U));
+  Fixture fixture;
+  Client& client = fixture.join(with(v5("c", 100), PropertyId::receive_maximum, 2U));
   client.subscribe("t", 1);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (int i = 0; i < 4; ++i) publisher.publish("t", "x", 1);
-  const Explained told = explain(lab, "c");
+  const Explained told = explain(fixture, "c");
   CHECK(told.rows[4] == "queued t (the client's in-flight window was full) log");
   CHECK(told.rows[5] == "queued t (older messages were still queued) log");
   CHECK(told.says("2 messages are in flight."));
@@ -150,44 +150,45 @@ TEST_CASE("a full window is named with the limit that makes it full") {
 TEST_CASE("a window that its listener makes smaller is told as it is there") {
   Config config = quiet();
   config.listeners.push_back(parse_listener_url("mqtt://h:1?max_inflight=1").value());
-  Lab lab(config);
+  Fixture fixture(config);
   Origin origin;
   origin.listener_number = 1;
-  Client& client = lab.open(origin);
+  Client& client = fixture.open(origin);
   client.send(v5("c", 100));
   CHECK(client.next() == "CONNACK");
   client.subscribe("t", 1);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (int i = 0; i < 2; ++i) publisher.publish("t", "x", 1);
-  CHECK(explain(lab, "c").says(
-      "1 message waits, the oldest since T+0, topic 't': 1 message is in flight and "
-      "limits.max_inflight is 1."));
+  CHECK(explain(fixture, "c")
+            .says("1 message waits, the oldest since T+0, topic 't': 1 message is in flight and "
+                  "limits.max_inflight is 1."));
 }
 
 TEST_CASE("a backlog that waits for room in the outbox is explained by that limit") {
   Config config = quiet();
   config.limits.max_inflight = 2'000;
   config.limits.outbox_bytes = 4'096;
-  Lab lab(config);
-  lab.join(v5("c", 100)).subscribe("t", 1);
-  lab.join(v5("c", 100)).lose();
-  Client& publisher = lab.join(v5("p"));
+  Fixture fixture(config);
+  fixture.join(v5("c", 100)).subscribe("t", 1);
+  fixture.join(v5("c", 100)).lose();
+  Client& publisher = fixture.join(v5("p"));
   for (int i = 0; i < 101; ++i) publisher.publish("t", std::string(100, 'x'), 1);
-  lab.join(v5("c", 100));
-  CHECK(explain(lab, "c").says(
-      "1 message waits, the oldest since T+0, topic 't': 100 messages are in flight, and more "
-      "would exceed limits.outbox_bytes."));
+  fixture.join(v5("c", 100));
+  CHECK(explain(fixture, "c")
+            .says("1 message waits, the oldest since T+0, topic 't': 100 messages are in flight, "
+                  "and more "
+                  "would exceed limits.outbox_bytes."));
 }
 
 TEST_CASE("a topic that the ACL denies is said to be denied, and what it has cost") {
   Policy policy{Anonymous::everywhere, {}, {}};
   policy.acl = std::make_shared<const Acl>(*Acl::parse("topic readwrite a/#\ntopic write #\n"));
-  Lab lab(quiet(), std::move(policy));
-  Client& client = lab.join(v5("c", 100));
+  Fixture fixture(quiet(), std::move(policy));
+  Client& client = fixture.join(v5("c", 100));
   client.subscribe("+/x", 1);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   publisher.publish("b/x", "x", 1);
-  const Explained told = explain(lab, "c", "b/x");
+  const Explained told = explain(fixture, "c", "b/x");
   CHECK(told.rows.back() == "dropped b/x (not_authorized)");
   CHECK(told.says(
       "At least 1 message was dropped (not_authorized), the last at T+0: the ACL denies the "
@@ -199,23 +200,23 @@ TEST_CASE("of a client that is away it is not said to be denied what its next lo
   Policy policy{Anonymous::everywhere, {}, {}};
   policy.acl = std::make_shared<const Acl>(*Acl::parse("topic deny secret\n"));
   policy.uses_http = true;  // The answer may have roles.
-  Lab lab(quiet(), std::move(policy));
-  lab.join(v5("c", 100)).disconnect();
-  CHECK(snapshot_client(lab.context(), "c", "a", lab.now).may_receive == true);
-  CHECK(snapshot_client(lab.context(), "c", "secret", lab.now).may_receive == false);
+  Fixture fixture(quiet(), std::move(policy));
+  fixture.join(v5("c", 100)).disconnect();
+  CHECK(snapshot_client(fixture.context(), "c", "a", fixture.now).may_receive == true);
+  CHECK(snapshot_client(fixture.context(), "c", "secret", fixture.now).may_receive == false);
 }
 
 TEST_CASE("expired and purged messages are told with their reason, many as one row") {
-  Lab lab;
-  Client& client = lab.join(v5("c", 1'000));
+  Fixture fixture;
+  Client& client = fixture.join(v5("c", 1'000));
   client.subscribe("t", 1);
   client.disconnect();
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (int i = 0; i < 3; ++i)
     publisher.publish(with(message("t", "x", 1), PropertyId::message_expiry_interval, 10U));
-  lab.advance(20s);
-  lab.join(v5("c", 1'000));
-  const Explained told = explain(lab, "c");
+  fixture.advance(20s);
+  fixture.join(v5("c", 1'000));
+  const Explained told = explain(fixture, "c");
   CHECK(told.rows.back() == "dropped t (expired, and 2 more) log");
   CHECK(told.says(
       "At least 3 messages were dropped (expired), the last at T+20: their Message Expiry "
@@ -223,71 +224,72 @@ TEST_CASE("expired and purged messages are told with their reason, many as one r
 }
 
 TEST_CASE("who never subscribed to the topic, and who was never here, is told so") {
-  Lab lab;
-  Client& client = lab.join(v5("c"));
-  CHECK(explain(lab, "c").says("It has no subscriptions: nothing is sent to it."));
+  Fixture fixture;
+  Client& client = fixture.join(v5("c"));
+  CHECK(explain(fixture, "c").says("It has no subscriptions: nothing is sent to it."));
   client.subscribe("a/#");
-  CHECK(explain(lab, "c", "b")
+  CHECK(explain(fixture, "c", "b")
             .says("Its only subscription does not match 'b', so it does not get this topic."));
-  CHECK(explain(lab, "nobody").sentences ==
+  CHECK(explain(fixture, "nobody").sentences ==
         Lines{"The client 'nobody' has no session, and it is "
               "neither in the log nor in the recent events: it "
               "has never connected, or not in the period that was searched."});
 }
 
 TEST_CASE("a session id that is used again is nobody else's history, in the ring and in the log") {
-  Lab lab;
-  Client& first = lab.join(v5("first", 100));
+  Fixture fixture;
+  Client& first = fixture.join(v5("first", 100));
   first.subscribe("of/first", 1);
   first.send(mqtt::Disconnect{mqtt::ReasonCode::success, {}});
-  lab.advance(200s);
-  Client& second = lab.join(v5("second", 100));
+  fixture.advance(200s);
+  Client& second = fixture.join(v5("second", 100));
   second.subscribe("of/second", 1);
-  CHECK(explain(lab, "second").rows == Lines{"session opened log", "SUBSCRIBE (of/second) log"});
-  const Explained told = explain(lab, "first");
+  CHECK(explain(fixture, "second").rows ==
+        Lines{"session opened log", "SUBSCRIBE (of/second) log"});
+  const Explained told = explain(fixture, "first");
   CHECK(told.rows.front() == "session opened log");
   CHECK(told.rows.back() == "session ended log");
   CHECK(
       told.says("The client 'first' has no session: it ended at T+100; what is published now is "
                 "not kept for it."));
-  lab.restart();
-  CHECK(explain(lab, "first").rows == Lines{"session opened log", "SUBSCRIBE (of/first) log",
-                                            "disconnected log", "session ended log"});
+  fixture.restart();
+  CHECK(explain(fixture, "first").rows == Lines{"session opened log", "SUBSCRIBE (of/first) log",
+                                                "disconnected log", "session ended log"});
 }
 
 TEST_CASE("a client that is back has missed what came while it had no session") {
-  Lab lab;
-  Client& client = lab.join(v5("scanner"));
+  Fixture fixture;
+  Client& client = fixture.join(v5("scanner"));
   client.subscribe("orders", 1);
-  CHECK(explain(lab, "scanner").sentences.size() == 2);
+  CHECK(explain(fixture, "scanner").sentences.size() == 2);
   client.disconnect();
-  lab.advance(20s);
-  Client& back = lab.join(v5("scanner"));
+  fixture.advance(20s);
+  Client& back = fixture.join(v5("scanner"));
   back.subscribe("orders", 1);
-  const Explained explained = explain(lab, "scanner");
+  const Explained explained = explain(fixture, "scanner");
   CHECK(explained.sentences.at(1).starts_with(
       "It was away from T+0 to T+20. Messages published meanwhile were not kept"));
   // It replaces its own connection.
-  lab.join(v5("scanner")).subscribe("orders", 1);
-  CHECK(explain(lab, "scanner").sentences.size() == 2);
+  fixture.join(v5("scanner")).subscribe("orders", 1);
+  CHECK(explain(fixture, "scanner").sentences.size() == 2);
 }
 
 TEST_CASE("a client that shares a subscription gets only a part of the messages") {
-  Lab lab;
-  lab.join(v5("archive")).subscribe("$share/store/hall/#", 1);
-  CHECK(explain(lab, "archive").sentences.size() == 2);
-  lab.join(v5("test-pc")).subscribe("$share/store/hall/#", 1);
+  Fixture fixture;
+  fixture.join(v5("archive")).subscribe("$share/store/hall/#", 1);
+  CHECK(explain(fixture, "archive").sentences.size() == 2);
+  fixture.join(v5("test-pc")).subscribe("$share/store/hall/#", 1);
   CHECK(
-      explain(lab, "archive")
+      explain(fixture, "archive")
           .says("It gets only a part of 'hall/#': it shares this subscription "
                 "('$share/store/hall/#') with 'test-pc', and each message goes to one of them. If "
                 "it should get all, give it a subscription of its own."));
 }
 
 TEST_CASE("a client that is refused is told why it is not here") {
-  Lab lab(quiet(), {Anonymous::nowhere, {}, {}});
-  lab.connect(v5("c"));
-  const Explained told = explain(lab, "c");
+  Fixture fixture(quiet(), {Anonymous::nowhere, {}, {}});
+  fixture.connect(v5("c"));
+  const Explained told = explain(fixture, "c");
   REQUIRE(told.rows.size() == 1);
   CHECK(told.rows.front().starts_with("CONNECT refused (Not authorized: "));
   CHECK(told.sentences.front().starts_with(
@@ -299,33 +301,33 @@ TEST_CASE("each drop and visit is counted once, however much of it the History s
     Config config = quiet();
     config.limits.max_queued_messages = 2;
     config.queue_full.usual = QueueFull::drop_oldest;
-    Lab lab(config);
-    lab.context().telemetry.history = History(history_size);
-    lab.join(v5("visitor")).disconnect();
-    Client& away = lab.join(v5("away", 1'000));
+    Fixture fixture(config);
+    fixture.context().telemetry.history = History(history_size);
+    fixture.join(v5("visitor")).disconnect();
+    Client& away = fixture.join(v5("away", 1'000));
     away.subscribe("#", 1);
     away.lose();
-    Client& publisher = lab.join(v5("p"));
+    Client& publisher = fixture.join(v5("p"));
     for (int i = 0; i < 32; ++i) {
       publisher.publish("t/" + std::to_string(i % 3), "x", 1);
-      lab.advance(1ms);
+      fixture.advance(1ms);
     }
     CAPTURE(history_size);
-    const Lines notes = explain(lab, "away").sentences;
+    const Lines notes = explain(fixture, "away").sentences;
     CHECK(std::any_of(notes.begin(), notes.end(), [](const std::string& note) {
       return note.starts_with("At least 30 messages were dropped (queue_full)");
     }));
-    CHECK(explain(lab, "visitor").rows.size() == 3);
+    CHECK(explain(fixture, "visitor").rows.size() == 3);
   }
 }
 
 TEST_CASE("a departure before the newest connect is not the last one") {
-  Lab lab;
-  lab.join(v5("c")).disconnect();
-  lab.advance(5s);
-  lab.join(v5("c"));
-  const auto rows =
-      merge_timeline({}, recorded(lab, timeline::Kind::connected, timeline::Kind::disconnected));
+  Fixture fixture;
+  fixture.join(v5("c")).disconnect();
+  fixture.advance(5s);
+  fixture.join(v5("c"));
+  const auto rows = merge_timeline(
+      {}, recorded(fixture, timeline::Kind::connected, timeline::Kind::disconnected));
   const std::string note = explain_client(ClientSnapshot(), rows, show).front();
   CHECK(note.find("left at") == std::string::npos);
   CHECK(note.find("It connected at T+5") != std::string::npos);

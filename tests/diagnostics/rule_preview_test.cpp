@@ -1,7 +1,7 @@
 #include "diagnostics/rule_preview.hpp"
 
 #include "base/fmt.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 #include "tests/broker/packets.hpp"
 
 #include <algorithm>
@@ -33,17 +33,18 @@ Policy ruled(const std::string& text) {
   return {Anonymous::everywhere, {}, compiled(text)};
 }
 
-// A preview of the lab's sessions, with the rules that it refers to.
+// A preview of the fixture's sessions, with the rules that it refers to.
 struct Previewed {
   Previewed(
-      Lab& lab, Access draft, std::function<bool()> is_late = [] { return false; })
-      : before(lab.context().policy.access),
+      Fixture& fixture, Access draft, std::function<bool()> is_late = [] { return false; })
+      : before(fixture.context().policy.access),
         after(std::move(draft)),
         preview(*before, after, std::move(is_late)) {
     for (std::uint64_t next = UINT64_MAX; next != 0;)
-      preview.add_published(lab.context().telemetry.history.page_published(next, 100));
+      preview.add_published(fixture.context().telemetry.history.page_published(next, 100));
     for (SubscriptionCursor cursor; !cursor.session.done; ++pages)
-      for (const RightsHolder& one : list_rights_holders(lab.context(), cursor)) preview.add(one);
+      for (const RightsHolder& one : list_rights_holders(fixture.context(), cursor))
+        preview.add(one);
   }
 
   // Returns the effect on each affected subscription.
@@ -70,7 +71,7 @@ class Plant {
       : random_(seed),
         has_dead_letters_(seed % 4 == 0),
         config_(config_with(seed % 3 == 0)),
-        lab_(config_, policy_),
+        fixture_(config_, policy_),
         publisher_(join(v5("publisher"), 0)) {
     policy_.uses_http = seed % 5 == 0;  // Then offline clients may have roles.
     if (has_dead_letters_) policy_.dead_letter_topic = "a";
@@ -84,8 +85,8 @@ class Plant {
   std::pair<Outcomes, Outcomes> change() {
     const bool is_own = policy_.listeners[1].acl.has_value() && one_in(3);
     draft_ = edit(is_own ? own_rules_ : main_rules_);
-    const Previewed previewed(lab_, with_draft_rules(*lab_.context().policy.access, config_,
-                                                     is_own ? "own" : "", compiled(draft_)));
+    const Previewed previewed(fixture_, with_draft_rules(*fixture_.context().policy.access, config_,
+                                                         is_own ? "own" : "", compiled(draft_)));
     REQUIRE(previewed.preview.unchecked() == 0);
     if (is_own)
       policy_.listeners[1].acl = compiled(draft_);
@@ -158,7 +159,7 @@ class Plant {
     Origin origin;
     origin.admin = listener == 0;
     origin.listener_number = listener;
-    Client& client = lab_.open(origin);
+    Client& client = fixture_.open(origin);
     client.send(std::move(packet));
     REQUIRE(client.take<mqtt::Connack>().reason == mqtt::ReasonCode::success);
     return client;
@@ -185,7 +186,7 @@ class Plant {
     }
     connected_.push_back(&client);
     if (!one_in(3)) return;
-    auto& login = lab_.context().clients.connections.find(client.id())->login;
+    auto& login = fixture_.context().clients.connections.find(client.id())->login;
     login = std::make_unique<LoginDetails>();
     login->roles = {"r"};
   }
@@ -207,16 +208,16 @@ class Plant {
   }
 
   void apply() {
-    lab_.primary().broker().reload(config_, std::make_shared<const Access>(policy_), lab_.now,
-                                   lab_.primary().effects());
+    fixture_.primary().broker().reload(config_, std::make_shared<const Access>(policy_),
+                                       fixture_.now, fixture_.primary().effects());
     received_.clear();
     std::map<std::string, std::size_t> queued;
     const auto has_grown = [&](const std::string& id) {
-      const std::size_t size = lab_.state().find_session(id)->outgoing.size();
+      const std::size_t size = fixture_.state().find_session(id)->outgoing.size();
       return std::exchange(queued[id], size) != size;
     };
     for (const auto& [id, key] : offline_) has_grown(id);
-    lab_.batch([&] {
+    fixture_.batch([&] {
       for (const std::string& topic : all_topics()) {
         publisher_.publish(topic, "x");
         for (const auto& [id, key] : offline_)
@@ -235,7 +236,7 @@ class Plant {
   const bool has_dead_letters_;
   Config config_;
   Policy policy_{Anonymous::everywhere, {}, {}};
-  Lab lab_;
+  Fixture fixture_;
   Client& publisher_;
   Rules main_rules_;
   Rules own_rules_;  // The rules of the second listener.
@@ -270,19 +271,19 @@ TEST_CASE("the preview of 1,000 random rule changes equals what messages then do
 }
 
 TEST_CASE("a preview counts subscriptions and clients across pages, and keeps a few examples") {
-  Lab lab;
-  Client& many = lab.join(v5("many"));
+  Fixture fixture;
+  Client& many = fixture.join(v5("many"));
   for (int packet = 1; packet <= 10; ++packet) {
     mqtt::Subscribe subscribe{static_cast<std::uint16_t>(packet), {}, {}};
     for (int i = 0; i < 100; ++i)
       subscribe.entries.push_back(entry(fmt::format("secret/{}/{}", packet, i)));
     many.send(subscribe);
-    lab.advance(1ms);
+    fixture.advance(1ms);
   }
-  lab.join(v5("one")).subscribe("secret/#");
-  lab.join(v5("a/b")).subscribe("#");
+  fixture.join(v5("one")).subscribe("secret/#");
+  fixture.join(v5("a/b")).subscribe("#");
   const Access draft(ruled("pattern read %c/#\n"));
-  const Previewed previewed(lab, draft);
+  const Previewed previewed(fixture, draft);
   CHECK(previewed.pages == 2);
   CHECK(previewed.preview.summary(RuleEffect::stops) ==
         "1,001 subscriptions of 2 clients would stop receiving.");
@@ -290,14 +291,14 @@ TEST_CASE("a preview counts subscriptions and clients across pages, and keeps a 
   CHECK(previewed.preview.summary(RuleEffect::less) ==
         "1 subscription of 1 client would receive fewer topics.");
   CHECK(previewed.preview.checked() == 1'002);
-  CHECK(Previewed(lab, draft, [] { return true; }).preview.unchecked() == 1'002);
+  CHECK(Previewed(fixture, draft, [] { return true; }).preview.unchecked() == 1'002);
 }
 
 TEST_CASE("a preview names the wills and the recent publishers that lose their right") {
-  Lab lab(quiet(), ruled("topic #\n"));
-  Client& press = lab.join(with_will(v5("press"), will("state/press", "gone")));
+  Fixture fixture(quiet(), ruled("topic #\n"));
+  Client& press = fixture.join(with_will(v5("press"), will("state/press", "gone")));
   for (const char* const topic : {"hall/1", "hall/1", "yard/1"}) press.publish(topic, "x");
-  const Previewed previewed(lab, Access(ruled("topic yard/#\n")));
+  const Previewed previewed(fixture, Access(ruled("topic yard/#\n")));
   const auto& refused = previewed.preview.total(RuleEffect::publish_refused);
   REQUIRE(refused.count == 1);
   CHECK(refused.examples.front().topic == "hall/1");
@@ -307,20 +308,20 @@ TEST_CASE("a preview names the wills and the recent publishers that lose their r
 
 TEST_CASE("a preview knows that a birth certificate needs the right to read the birth") {
   const std::string certificates = "topic read $sparkplug/#\n";
-  Lab lab(quiet(), ruled(certificates + "topic read spBv1.0/hall/#\n"));
-  lab.join(v5("host")).subscribe("$sparkplug/#");
-  const Previewed previewed(lab, Access(ruled(certificates)));
+  Fixture fixture(quiet(), ruled(certificates + "topic read spBv1.0/hall/#\n"));
+  fixture.join(v5("host")).subscribe("$sparkplug/#");
+  const Previewed previewed(fixture, Access(ruled(certificates)));
   CHECK((previewed.effects() == Outcomes{{"host $sparkplug/#", "stops"}}));
 }
 
 TEST_CASE("rules that intersect in too many ways leave a subscription unchecked") {
-  Lab lab;
-  lab.join(v5("all")).subscribe("#");
+  Fixture fixture;
+  fixture.join(v5("all")).subscribe("#");
   const std::string level(200, 'x');
   std::string rules;
   for (int i = 0; i < 100; ++i)
     rules += fmt::format("topic read {0}{1}/+\ntopic deny +/{0}{1}\n", level, i);
-  const Previewed previewed(lab, Access(ruled(rules)));
+  const Previewed previewed(fixture, Access(ruled(rules)));
   CHECK(previewed.preview.unchecked() == 1);
   CHECK(previewed.preview.checked() == 0);
 }

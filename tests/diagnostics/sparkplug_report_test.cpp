@@ -8,22 +8,22 @@ using namespace tandemq::sparkplug_clients;
 
 namespace {
 
-Lines listed(Lab& lab) {
+Lines listed(Fixture& fixture) {
   Lines lines;
   for (SparkplugCursor cursor; !cursor.done;)
-    for (const SparkplugReport& one : list_sparkplug(lab.context(), cursor))
+    for (const SparkplugReport& one : list_sparkplug(fixture.context(), cursor))
       lines.push_back(one.name + " " + std::string(one.state));
   return lines;
 }
 
 // Lets six seconds pass, and returns the open problems as "KIND SUBJECT".
-Lines problems_of(Lab& lab) {
+Lines problems_of(Fixture& fixture) {
   ProblemWatch watch;
-  Problems& problems = lab.context().telemetry.notes.problems;
+  Problems& problems = fixture.context().telemetry.notes.problems;
   for (int i = 0; i < 12; ++i) {
-    watch.poll(lab.context(), lab.now);
-    problems.poll(lab.now);
-    lab.advance(500ms);
+    watch.poll(fixture.context(), fixture.now);
+    problems.poll(fixture.now);
+    fixture.advance(500ms);
   }
   Lines lines;
   for (const Problem& one : problems.list())
@@ -34,134 +34,135 @@ Lines problems_of(Lab& lab) {
 }  // namespace
 
 TEST_CASE("the list follows hosts, nodes and devices, and a sound plant has no problems") {
-  Lab lab;
-  Client& host = join_host(lab);
-  Client& node = join_node(lab, "n", 1);
-  CHECK(listed(lab) == Lines{"scada online", "g/n connected"});
+  Fixture fixture;
+  Client& host = join_host(fixture);
+  Client& node = join_node(fixture, "n", 1);
+  CHECK(listed(fixture) == Lines{"scada online", "g/n connected"});
   node.publish(topic_of("NBIRTH", "n"), birth(1));
   node.publish(topic_of("DBIRTH", "n/a"), data(1));
   node.publish(topic_of("DBIRTH", "n/b"), data(2));
   node.publish(topic_of("DDEATH", "n/b"), data(3));
   node.publish(topic_of("NDATA", "n"), data(4));
-  CHECK(listed(lab) == Lines{"scada online", "g/n online", "g/n/a online", "g/n/b offline"});
+  CHECK(listed(fixture) == Lines{"scada online", "g/n online", "g/n/a online", "g/n/b offline"});
   node.publish(topic_of("NBIRTH", "n"), birth(1));
   node.publish(topic_of("DBIRTH", "n/b"), data(1));
-  CHECK(listed(lab) == Lines{"scada online", "g/n online", "g/n/a old", "g/n/b online"});
-  CHECK(problems_of(lab).empty());
+  CHECK(listed(fixture) == Lines{"scada online", "g/n online", "g/n/a old", "g/n/b online"});
+  CHECK(problems_of(fixture).empty());
   node.lose();
   host.lose();
-  CHECK(listed(lab) == Lines{"scada offline", "g/n offline", "g/n/a offline", "g/n/b offline"});
+  CHECK(listed(fixture) == Lines{"scada offline", "g/n offline", "g/n/a offline", "g/n/b offline"});
 }
 
 TEST_CASE("the list is complete across pages that end among the devices of a node") {
-  Lab lab;
+  Fixture fixture;
   for (const std::string name : {"m", "n"}) {
-    Client& node = born_node(lab, name, 1);
-    lab.batch([&] {
+    Client& node = born_node(fixture, name, 1);
+    fixture.batch([&] {
       for (int i = 0; i < 600; ++i)
         node.send(message(topic_of("DDATA", name + "/" + std::to_string(i)), ""));
     });
   }
-  CHECK(listed(lab).size() == 1'202);
+  CHECK(listed(fixture).size() == 1'202);
 }
 
 TEST_CASE("after a takeover one line names the nodes that the host does not know yet") {
-  Lab lab;
-  join_host(lab);
-  for (const char* name : {"oven", "press", "saw"}) born_node(lab, name, 1);
-  CHECK(takeover_summary(lab.context().sparkplug).empty());
-  lab.restart();
-  born_node(lab, "oven", 2);
-  join_host(lab);
-  born_node(lab, "saw", 2);
-  CHECK(takeover_summary(lab.context().sparkplug) ==
+  Fixture fixture;
+  join_host(fixture);
+  for (const char* name : {"oven", "press", "saw"}) born_node(fixture, name, 1);
+  CHECK(takeover_summary(fixture.context().sparkplug).empty());
+  fixture.restart();
+  born_node(fixture, "oven", 2);
+  join_host(fixture);
+  born_node(fixture, "saw", 2);
+  CHECK(takeover_summary(fixture.context().sparkplug) ==
         "1 of 3 nodes are back and known to scada; missing: g/oven, g/press.");
-  CHECK(listed(lab) == Lines{"scada online", "g/oven online", "g/press awaited", "g/saw online"});
+  CHECK(listed(fixture) ==
+        Lines{"scada online", "g/oven online", "g/press awaited", "g/saw online"});
 }
 
 TEST_CASE("a birth that no host has received is a problem until the next birth") {
-  Lab lab;
-  Client& node = born_node(lab, "n", 1);
-  join_host(lab);
-  CHECK(problems_of(lab) == Lines{"sparkplug_birth_unseen g/n"});
+  Fixture fixture;
+  Client& node = born_node(fixture, "n", 1);
+  join_host(fixture);
+  CHECK(problems_of(fixture) == Lines{"sparkplug_birth_unseen g/n"});
   node.publish(topic_of("NBIRTH", "n"), birth(1));
-  CHECK(problems_of(lab).empty());
+  CHECK(problems_of(fixture).empty());
 }
 
 TEST_CASE("each fault of a node is named") {
-  Lab lab;
-  join_host(lab);
+  Fixture fixture;
+  join_host(fixture);
   std::string kind;
   SUBCASE("data without a birth") {
-    join_node(lab, "n", 1).publish(topic_of("NDATA", "n"), data(5));
+    join_node(fixture, "n", 1).publish(topic_of("NDATA", "n"), data(5));
     kind = "no_birth";
   }
   SUBCASE("a number left out") {
-    born_node(lab, "n", 1).publish(topic_of("NDATA", "n"), data(2));
+    born_node(fixture, "n", 1).publish(topic_of("NDATA", "n"), data(2));
     kind = "gap";
   }
   SUBCASE("the host has another name") {
-    join_node(lab, "n", 1).subscribe("spBv1.0/STATE/ignition");
+    join_node(fixture, "n", 1).subscribe("spBv1.0/STATE/ignition");
     kind = "waiting";
   }
   SUBCASE("no will") {
-    lab.join(v5("n")).publish(topic_of("NBIRTH", "n"), birth(1));
+    fixture.join(v5("n")).publish(topic_of("NBIRTH", "n"), birth(1));
     kind = "will";
   }
   SUBCASE("another bdSeq in the will") {
-    join_node(lab, "n", 1).publish(topic_of("NBIRTH", "n"), birth(2));
+    join_node(fixture, "n", 1).publish(topic_of("NBIRTH", "n"), birth(2));
     kind = "will";
   }
   SUBCASE("a retained birth") {
-    join_node(lab, "n", 1).publish(retained(topic_of("NBIRTH", "n"), birth(1)));
+    join_node(fixture, "n", 1).publish(retained(topic_of("NBIRTH", "n"), birth(1)));
     kind = "will";
   }
   SUBCASE("two connections") {
-    born_node(lab, "n", 1);
-    Client& twin = join_node(lab, "n", 2);
+    born_node(fixture, "n", 1);
+    Client& twin = join_node(fixture, "n", 2);
     for (int i = 1; i <= 3; ++i) twin.publish(topic_of("NDATA", "n"), data(i));
     kind = "duplicate";
   }
   SUBCASE("births again and again") {
-    Client& node = join_node(lab, "n", 1);
+    Client& node = join_node(fixture, "n", 1);
     for (int i = 0; i < 12; ++i) node.publish(topic_of("NBIRTH", "n"), birth(1));
     kind = "rebirths";
   }
-  CHECK(problems_of(lab) == Lines{"sparkplug_" + kind + " g/n"});
+  CHECK(problems_of(fixture) == Lines{"sparkplug_" + kind + " g/n"});
 }
 
 TEST_CASE("a host that says online without a subscription or a connection is a problem") {
-  Lab lab;
-  join_node(lab, "n", 1);
-  Client& host = lab.join(host_connect());
+  Fixture fixture;
+  join_node(fixture, "n", 1);
+  Client& host = fixture.join(host_connect());
   host.publish(retained(kState, kOnline));
-  CHECK(problems_of(lab) == Lines{"sparkplug_host_absent scada"});
+  CHECK(problems_of(fixture) == Lines{"sparkplug_host_absent scada"});
   host.subscribe("spBv1.0/#");
-  CHECK(problems_of(lab).empty());
+  CHECK(problems_of(fixture).empty());
   host.disconnect();
-  CHECK(problems_of(lab) == Lines{"sparkplug_host_absent scada"});
-  CHECK(listed(lab).front() == "scada vanished");
+  CHECK(problems_of(fixture) == Lines{"sparkplug_host_absent scada"});
+  CHECK(listed(fixture).front() == "scada vanished");
 }
 
 TEST_CASE("a refused birth is a problem of its node") {
-  Lab lab(quiet(), with_rules("topic readwrite spBv1.0/g/NCMD/#\n"));
-  lab.join(v311("n")).publish(topic_of("NBIRTH", "n"), birth(1));
-  CHECK(problems_of(lab) == Lines{"denied n", "sparkplug_birth_refused g/n"});
+  Fixture fixture(quiet(), with_rules("topic readwrite spBv1.0/g/NCMD/#\n"));
+  fixture.join(v311("n")).publish(topic_of("NBIRTH", "n"), birth(1));
+  CHECK(problems_of(fixture) == Lines{"denied n", "sparkplug_birth_refused g/n"});
 }
 
 TEST_CASE("a gap that the broker has caused is not blamed on the node") {
-  Lab lab;
-  lab.join(with(v5("historian"), mqtt::PropertyId::maximum_packet_size, 100U)).subscribe("#");
-  Client& node = born_node(lab, "n", 1);
+  Fixture fixture;
+  fixture.join(with(v5("historian"), mqtt::PropertyId::maximum_packet_size, 100U)).subscribe("#");
+  Client& node = born_node(fixture, "n", 1);
   node.publish(topic_of("NDATA", "n"), "\x12\x64" + std::string(100, 'x') + data(1));
   node.publish(topic_of("NDATA", "n"), data(2));
-  CHECK(problems_of(lab) == Lines{"sparkplug_dropped g/n", "too_large historian"});
+  CHECK(problems_of(fixture) == Lines{"sparkplug_dropped g/n", "too_large historian"});
 }
 
 TEST_CASE("a payload that cannot be read is delivered and counted") {
-  Lab lab;
-  Client& host = join_host(lab);
-  born_node(lab, "n", 1).publish(topic_of("NDATA", "n"), "{}");
+  Fixture fixture;
+  Client& host = join_host(fixture);
+  born_node(fixture, "n", 1).publish(topic_of("NDATA", "n"), "{}");
   CHECK(payloads_at(host, topic_of("NDATA", "n")) == Lines{"{}"});
-  CHECK(lab.context().sparkplug.nodes.at("g/n").unreadable == 1);
+  CHECK(fixture.context().sparkplug.nodes.at("g/n").unreadable == 1);
 }

@@ -1,7 +1,7 @@
 #include "diagnostics/topic_branches.hpp"
 
 #include "broker/step.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <map>
 #include <memory>
@@ -13,12 +13,14 @@ namespace {
 
 using Names = std::vector<std::string>;
 
-struct WatchedLab {
-  void watch() { begin_topic_watch(lab.context(), std::make_shared<TopicWatch>(), lab.now); }
+struct WatchedFixture {
+  void watch() {
+    begin_topic_watch(fixture.context(), std::make_shared<TopicWatch>(), fixture.now);
+  }
   void retain(std::string_view topic, std::string_view payload = "1") {
     publisher.publish(retained(topic, payload));
   }
-  TopicChanges poll(TopicView& view) { return view.poll(lab.context(), lab.now); }
+  TopicChanges poll(TopicView& view) { return view.poll(fixture.context(), fixture.now); }
   // Returns the children, with '!' for a retained message and '/' for topics below.
   Names list(const std::string& start, std::size_t limit = 100) {
     TopicView view({start}, limit, false);
@@ -28,14 +30,14 @@ struct WatchedLab {
     return names;
   }
 
-  Lab lab;
-  Client& publisher = lab.join(v5("p"));
+  Fixture fixture;
+  Client& publisher = fixture.join(v5("p"));
 };
 
 }  // namespace
 
 TEST_CASE("topics are found level by level, by their retained messages and by what comes now") {
-  WatchedLab one;
+  WatchedFixture one;
   for (const char* topic : {"a", "a/b", "a/b/c", "a/b/d", "a/e", "a b", "f/g/h", "$own/x"})
     one.retain(topic);
   one.watch();
@@ -52,7 +54,7 @@ TEST_CASE("topics are found level by level, by their retained messages and by wh
 }
 
 TEST_CASE("empty levels are children like others") {
-  WatchedLab one;
+  WatchedFixture one;
   one.retain("/a");
   one.watch();
   one.publisher.publish("//", "1");
@@ -62,7 +64,7 @@ TEST_CASE("empty levels are children like others") {
 }
 
 TEST_CASE("a view reports only changes, and values only on request") {
-  WatchedLab one;
+  WatchedFixture one;
   one.retain("hall/old", "kept");
   one.watch();
   one.publisher.publish("hall/t", "21");
@@ -89,7 +91,7 @@ TEST_CASE("a view reports only changes, and values only on request") {
 }
 
 TEST_CASE("a slow topic has its exact rate, and a steady branch is not reported again") {
-  WatchedLab one;
+  WatchedFixture one;
   one.watch();
   TopicView view({""}, 100, true);
   std::map<std::string, TopicBranch> rows;
@@ -101,13 +103,13 @@ TEST_CASE("a slow topic has its exact rate, and a steady branch is not reported 
       rows[row.topic] = row;
       if (row.topic == "busy" && second > 5) ++late_branch_rows;
     }
-    one.lab.advance(1s);
+    one.fixture.advance(1s);
   }
   CHECK(rows["slow"].per_s == doctest::Approx(0.05));
   CHECK(rows["busy"].per_s == doctest::Approx(4));
   CHECK(rows["busy"].is_busy);
   CHECK(late_branch_rows == 0);
-  one.lab.advance(60s);
+  one.fixture.advance(60s);
   const TopicChanges quiet_now = one.poll(view);
   REQUIRE(quiet_now.rows.size() == 2);
   CHECK_FALSE(quiet_now.rows[0].is_busy);
@@ -115,8 +117,8 @@ TEST_CASE("a slow topic has its exact rate, and a steady branch is not reported 
 }
 
 TEST_CASE("a large branch is counted and listed in parts, and a deleted topic makes room") {
-  WatchedLab one;
-  one.lab.batch([&] {
+  WatchedFixture one;
+  one.fixture.batch([&] {
     for (int i = 1'000; i < 2'000; ++i)
       one.publisher.send(retained("many/" + std::to_string(i), "1"));
   });
@@ -128,9 +130,9 @@ TEST_CASE("a large branch is counted and listed in parts, and a deleted topic ma
   CHECK(changes.listings.at(1).names == Names{"1500", "1501"});
   CHECK(changes.listings.at(1).next.value() == "1502");
 
-  Step step(one.lab.context(), one.lab.now, one.lab.primary().effects());
+  Step step(one.fixture.context(), one.fixture.now, one.fixture.primary().effects());
   step.apply(RetainedCleared{"many/1500"});
-  one.lab.settle();
+  one.fixture.settle();
   changes = one.poll(view);
   CHECK(changes.listings.at(0).names == Names{"1501", "1502"});
   CHECK(changes.rows.at(0).topic == "many/1502");

@@ -1,18 +1,18 @@
 #include "diagnostics/traffic.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 namespace tandemq {
 
 TEST_CASE("the busiest client is first, with its share of all messages") {
-  Lab lab;
-  Client& reader = lab.join(v5("reader"));
+  Fixture fixture;
+  Client& reader = fixture.join(v5("reader"));
   reader.subscribe("t", 0);
-  Client& busy = lab.join(v5("busy"));
-  Client& calm = lab.join(v5("calm"));
+  Client& busy = fixture.join(v5("busy"));
+  Client& calm = fixture.join(v5("calm"));
   const auto look = [&] {
     SessionCursor cursor;
-    return list_traffic(lab.context(), cursor);
+    return list_traffic(fixture.context(), cursor);
   };
   const auto before = look();
   for (int i = 0; i < 60; ++i) busy.publish("nobody", "12345");
@@ -31,18 +31,18 @@ TEST_CASE("the busiest client is first, with its share of all messages") {
 }
 
 TEST_CASE("topics are counted while somebody looks, and forgotten after it") {
-  Lab lab;
-  Client& reader = lab.join(v5("reader"));
+  Fixture fixture;
+  Client& reader = fixture.join(v5("reader"));
   reader.subscribe("t", 0);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   const auto topics = [&] {
     SessionCursor cursor;
-    return list_topic_traffic(lab.context(), cursor);
+    return list_topic_traffic(fixture.context(), cursor);
   };
   publisher.publish("t", "12");
   CHECK(topics().empty());
   const auto watch = std::make_shared<TopicWatch>();
-  begin_topic_watch(lab.context(), watch, lab.now);
+  begin_topic_watch(fixture.context(), watch, fixture.now);
   publisher.publish("t", "12");
   publisher.publish("u/v", "12");
   REQUIRE(topics().size() == 2);
@@ -50,13 +50,13 @@ TEST_CASE("topics are counted while somebody looks, and forgotten after it") {
   CHECK(topics()[0].bytes == 4);
   CHECK(topics()[1].name == "u/v");
   CHECK(topics()[1].messages_out == 0);
-  lab.context().telemetry.topic_meter.end(watch, lab.now);
+  fixture.context().telemetry.topic_meter.end(watch, fixture.now);
   publisher.publish("u/v", "12");  // Who looks again within a minute finds all of it.
   CHECK(topics()[1].messages_in == 2);
-  lab.advance(61s);
+  fixture.advance(61s);
   publisher.publish("u/v", "12");
   CHECK(topics().empty());
-  CHECK(lab.context().telemetry.topic_meter.memory_size() == 0);
+  CHECK(fixture.context().telemetry.topic_meter.memory_size() == 0);
 }
 
 }  // namespace tandemq

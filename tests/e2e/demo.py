@@ -55,7 +55,7 @@ class Demo:
     def __init__(self, pair, seed):
         self.pair = pair
         self.load = Load(pair, seed, RATE, connect_s=0.5)
-        self.killed = self.heir = None
+        self.killed = self.successor = None
         self.gap_ms = 0
 
     async def run(self):
@@ -67,7 +67,7 @@ class Demo:
         await asyncio.sleep(BEFORE_S)
         await busy_moment(load)
         load.ledger.forget_gaps()
-        self.killed, self.heir = pair.primary, pair.standby
+        self.killed, self.successor = pair.primary, pair.standby
         print(f"kill -9 of node {self.killed.name}, {load.in_flight()} messages in flight",
               flush=True)
         load.kill()
@@ -88,7 +88,7 @@ A pair of tandemq, {where}
 {PUBLISHERS} publishers with QoS 1 and 2, {len(SUBSCRIBERS)} persistent subscribers
 {RATE} messages a second
 
-  killed with -9                 node {self.killed.name}; node {self.heir.name} took over
+  killed with -9                 node {self.killed.name}; node {self.successor.name} took over
   acknowledged to publishers     {ledger.acknowledged:>8,}
   delivered to subscribers       {ledger.received:>8,}
   lost                           {0:>8}

@@ -367,10 +367,10 @@ def web_frames(port, seconds):
     ends = time.monotonic() + seconds
     while time.monotonic() < ends:
         for abuse in abuses:
-            with contextlib.suppress(OSError), connected(port) as one:
-                one.settimeout(0.5)
-                one.sendall(REQUEST + b"\r\n" + abuse)
-                answer = one.recv(4_096).partition(b"\r\n\r\n")[2]
+            with contextlib.suppress(OSError), connected(port) as client:
+                client.settimeout(0.5)
+                client.sendall(REQUEST + b"\r\n" + abuse)
+                answer = client.recv(4_096).partition(b"\r\n\r\n")[2]
                 found["entered"] += got_in(answer[2:])
             found["rounds"] += 1
     return found

@@ -1,6 +1,6 @@
 #include "migrate/export.hpp"
 
-#include "tests/migrate/transfer_lab.hpp"
+#include "tests/migrate/transfer_fixture.hpp"
 
 #include <string>
 #include <vector>
@@ -15,11 +15,11 @@ constexpr std::uint64_t kFirstId = (1ULL << 40U) + 1;  // Of the first term.
 using Lines = std::vector<std::string>;
 
 // A session that is away, with `count` messages of QoS 1 waiting on the topic "t".
-void queue_for(Lab& lab, std::string_view client_id, int count) {
-  Client& client = lab.join(v5(client_id, 600));
+void queue_for(Fixture& fixture, std::string_view client_id, int count) {
+  Client& client = fixture.join(v5(client_id, 600));
   client.subscribe("t", 1);
   client.disconnect();
-  Client& publisher = lab.join(v5("publisher"));
+  Client& publisher = fixture.join(v5("publisher"));
   for (int i = 1; i <= count; ++i) publisher.publish("t", std::to_string(i), 1);
   publisher.disconnect();
 }
@@ -31,14 +31,14 @@ bool names(const std::string& line, const std::string& part) {
 }  // namespace
 
 TEST_CASE("an export of nothing has no lines") {
-  Lab lab;
-  CHECK(export_of(lab).lines.empty());
+  Fixture fixture;
+  CHECK(export_of(fixture).lines.empty());
 }
 
 TEST_CASE("a session comes before its subscriptions, a message before what names it") {
-  Lab lab;
-  queue_for(lab, "c", 2);
-  const Lines lines = export_of(lab).lines;
+  Fixture fixture;
+  queue_for(fixture, "c", 2);
+  const Lines lines = export_of(fixture).lines;
   REQUIRE(lines.size() == 6);
   const std::string first = std::to_string(kFirstId);
   const std::string second = std::to_string(kFirstId + 1);
@@ -51,11 +51,11 @@ TEST_CASE("a session comes before its subscriptions, a message before what names
 }
 
 TEST_CASE("a message that two sessions wait for and that is retained has one line") {
-  Lab lab;
-  queue_for(lab, "a", 0);
-  queue_for(lab, "b", 0);
-  lab.join(v5("p")).publish(retained("t", "x", 1));
-  const Lines lines = export_of(lab).lines;
+  Fixture fixture;
+  queue_for(fixture, "a", 0);
+  queue_for(fixture, "b", 0);
+  fixture.join(v5("p")).publish(retained("t", "x", 1));
+  const Lines lines = export_of(fixture).lines;
   CHECK(of_type(lines, "message").size() == 1);
   CHECK(of_type(lines, "queued").size() == 2);
   CHECK(of_type(lines, "retained") ==
@@ -63,21 +63,21 @@ TEST_CASE("a message that two sessions wait for and that is retained has one lin
 }
 
 TEST_CASE("sessions that end with their connection are not exported") {
-  Lab lab;
-  lab.join(v5("short")).subscribe("t", 1);
-  lab.join(v5("p")).publish("t", "1", 1);
-  CHECK(export_of(lab).lines.empty());
+  Fixture fixture;
+  fixture.join(v5("short")).subscribe("t", 1);
+  fixture.join(v5("p")).publish("t", "1", 1);
+  CHECK(export_of(fixture).lines.empty());
 }
 
 TEST_CASE("the phases of the handshakes and their packet ids are exported, both ways") {
-  Lab lab;
-  Client& client = lab.join(v5("c", 600));
+  Fixture fixture;
+  Client& client = fixture.join(v5("c", 600));
   client.subscribe("t", 2);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (const char* payload : {"1", "2"}) publisher.publish("t", payload, 2);
   client.send(ack(PacketType::pubrec, 1));
   client.send(message("elsewhere", "x", 2, 77));
-  const Lines lines = export_of(lab).lines;
+  const Lines lines = export_of(fixture).lines;
   CHECK(names(of_type(lines, "session").at(0), R"("incoming":[77])"));
   const Lines queued = of_type(lines, "queued");
   REQUIRE(queued.size() == 2);
@@ -87,39 +87,39 @@ TEST_CASE("the phases of the handshakes and their packet ids are exported, both 
 }
 
 TEST_CASE("retained topics of '$' and wills are exported, and a scope leaves out the others") {
-  Lab lab;
-  queue_for(lab, "c", 1);
-  lab.join(with_will(v5("mortal", 600), will("w", "gone", 60)));
-  Client& publisher = lab.join(v5("p"));
+  Fixture fixture;
+  queue_for(fixture, "c", 1);
+  fixture.join(with_will(v5("mortal", 600), will("w", "gone", 60)));
+  Client& publisher = fixture.join(v5("p"));
   publisher.publish(retained("$own/topic", "x", 1));
   publisher.publish(retained("plain", "y", 1));
-  const Lines all = export_of(lab).lines;
+  const Lines all = export_of(fixture).lines;
   CHECK(of_type(all, "retained").size() == 2);
   CHECK(of_type(all, "will").size() == 1);
-  const Lines only_retained = export_of(lab, {{}, false, true}).lines;
+  const Lines only_retained = export_of(fixture, {{}, false, true}).lines;
   CHECK(only_retained.size() == 4);
   CHECK(of_type(only_retained, "retained").size() == 2);
-  const Lines only_sessions = export_of(lab, {{}, true, false}).lines;
+  const Lines only_sessions = export_of(fixture, {{}, true, false}).lines;
   CHECK(of_type(only_sessions, "retained").empty());
   CHECK(of_type(only_sessions, "session").size() == 2);
   CHECK(of_type(only_sessions, "will").size() == 1);
 }
 
 TEST_CASE("an export of one client holds its session and its will alone") {
-  Lab lab;
-  queue_for(lab, "other", 1);
-  lab.join(with_will(v5("c", 600), will("w", "gone", 60))).subscribe("s", 1);
-  lab.join(v5("p")).publish(retained("plain", "y", 1));
-  const Lines lines = export_of(lab, {"c", true, true}).lines;
+  Fixture fixture;
+  queue_for(fixture, "other", 1);
+  fixture.join(with_will(v5("c", 600), will("w", "gone", 60))).subscribe("s", 1);
+  fixture.join(v5("p")).publish(retained("plain", "y", 1));
+  const Lines lines = export_of(fixture, {"c", true, true}).lines;
   REQUIRE(lines.size() == 3);
   for (const std::string& line : lines) CHECK(names(line, R"("client":"c")"));
-  CHECK(export_of(lab, {"nobody", true, true}).lines.empty());
+  CHECK(export_of(fixture, {"nobody", true, true}).lines.empty());
 }
 
 TEST_CASE("a long queue comes in several pages, each message once and in order") {
-  Lab lab;
-  queue_for(lab, "c", 2500);
-  const Exported exported = export_of(lab);
+  Fixture fixture;
+  queue_for(fixture, "c", 2500);
+  const Exported exported = export_of(fixture);
   CHECK(exported.pages >= 3);
   const Lines messages = of_type(exported.lines, "message");
   REQUIRE(messages.size() == 2500);
@@ -132,12 +132,12 @@ TEST_CASE("a long queue comes in several pages, each message once and in order")
 TEST_CASE("messages that are on disk only are read for the export") {
   Config config = quiet();
   config.memory.message_cache_bytes = 1;
-  Lab lab(config);
-  queue_for(lab, "c", 50);
-  lab.advance(60s);  // The tables are written.
-  const Session& session = *lab.state().find_session("c");
+  Fixture fixture(config);
+  queue_for(fixture, "c", 50);
+  fixture.advance(60s);  // The tables are written.
+  const Session& session = *fixture.state().find_session("c");
   REQUIRE(session.outgoing[session.outgoing.size() - 1].on_disk());
-  const Exported exported = export_of(lab);
+  const Exported exported = export_of(fixture);
   CHECK(of_type(exported.lines, "message").size() == 50);
   CHECK(exported.left_out == 0);
 }
@@ -145,12 +145,12 @@ TEST_CASE("messages that are on disk only are read for the export") {
 TEST_CASE("what is delivered between two pages is left out") {
   Config config = quiet();
   config.memory.message_cache_bytes = 1;
-  Lab lab(config);
-  queue_for(lab, "c", 5);
-  lab.advance(60s);
+  Fixture fixture(config);
+  queue_for(fixture, "c", 5);
+  fixture.advance(60s);
   ExportCursor cursor;
   ExportText text;
-  auto page = export_page(lab.state(), {}, cursor);
+  auto page = export_page(fixture.state(), {}, cursor);
   const std::size_t wanted = text.missing_bodies(page).size();
   CHECK(wanted > 0);
   const std::vector<Line> lines = text.lines(std::move(page), {});  // None could be read.
@@ -159,17 +159,17 @@ TEST_CASE("what is delivered between two pages is left out") {
 }
 
 TEST_CASE("what goes into flight while the export is under way is written as waiting") {
-  Lab lab;
-  queue_for(lab, "c", 1500);
+  Fixture fixture;
+  queue_for(fixture, "c", 1500);
   ExportCursor cursor;
   ExportText text;
-  std::vector<Line> lines = text.lines(export_page(lab.state(), {}, cursor), {});
-  Client& client = lab.join(v5("c", 600));
+  std::vector<Line> lines = text.lines(export_page(fixture.state(), {}, cursor), {});
+  Client& client = fixture.join(v5("c", 600));
   while (!client.next_acknowledged().empty()) {
-    if (lab.state().find_session("c")->outgoing.size() < 400) break;
+    if (fixture.state().find_session("c")->outgoing.size() < 400) break;
   }
   while (cursor.stage != ExportCursor::Stage::done)
-    for (Line& line : text.lines(export_page(lab.state(), {}, cursor), {}))
+    for (Line& line : text.lines(export_page(fixture.state(), {}, cursor), {}))
       lines.push_back(std::move(line));
   std::size_t count = 0;
   for (const Line& line : lines) {

@@ -37,8 +37,8 @@ OtherPacket answer_to_ping() {
 }
 
 // An authority, and a listener with a certificate of it.
-struct TlsLab {
-  TlsLab() {
+struct TlsFixture {
+  TlsFixture() {
     const ReplicationConfig files = authority.issue("server");
     listener.tls = ListenerTls{};
     listener.tls->cert = files.tls_cert;
@@ -82,12 +82,12 @@ std::unique_ptr<TlsPeer> enter(Loopback& loop, const Context& context, const Tls
 }  // namespace
 
 TEST_CASE("what is said over TLS is what would be said without") {
-  const TlsLab lab;
+  const TlsFixture fixture;
   for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION}) {
     Loopback loop;
-    auto settings = lab.settings;
+    auto settings = fixture.settings;
     settings.version = version;
-    auto peer = enter(loop, lab.context(), settings);
+    auto peer = enter(loop, fixture.context(), settings);
     const ConnectionId id = loop.last<Opened>().connection;
     CHECK(loop.ends.size() == 1);
     CHECK_FALSE(loop.last<Opened>().origin->certificate_user());
@@ -124,9 +124,9 @@ TEST_CASE("what is said over TLS is what would be said without") {
 }
 
 TEST_CASE("the first packet may come together with the end of the handshake") {
-  const TlsLab lab;
+  const TlsFixture fixture;
   Loopback loop;
-  auto peer = dial(loop, lab.context(), lab.settings);
+  auto peer = dial(loop, fixture.context(), fixture.settings);
   // The hub does not run between the client's last flight and its packet.
   REQUIRE(loop.run_until([&] { return peer->shake(); }));
   peer->send(bytes_of(mqtt::Ping{}));
@@ -136,9 +136,9 @@ TEST_CASE("the first packet may come together with the end of the handshake") {
 }
 
 TEST_CASE("the keys of a connection may change under way") {
-  const TlsLab lab;
+  const TlsFixture fixture;
   Loopback loop;
-  auto peer = enter(loop, lab.context(), lab.settings);
+  auto peer = enter(loop, fixture.context(), fixture.settings);
   const ConnectionId id = loop.last<Opened>().connection;
   for (std::size_t round = 1; round <= 20; ++round) {
     peer->update_key();
@@ -150,9 +150,9 @@ TEST_CASE("the keys of a connection may change under way") {
 }
 
 TEST_CASE("an end that was asked for says goodbye, behind the last packet") {
-  const TlsLab lab;
+  const TlsFixture fixture;
   Loopback loop;
-  auto peer = enter(loop, lab.context(), lab.settings);
+  auto peer = enter(loop, fixture.context(), fixture.settings);
   const ConnectionId id = loop.last<Opened>().connection;
   loop.put_out(id, answer_to_ping());
   loop.put_out(id, Close{"enough"});
@@ -165,14 +165,14 @@ TEST_CASE("an end that was asked for says goodbye, behind the last packet") {
 }
 
 TEST_CASE("the core hears nothing of a handshake that does not end") {
-  const TlsLab lab;
+  const TlsFixture fixture;
   LimitsConfig limits;
   limits.connect_timeout = 100ms;
   Loopback loop(limits);
-  auto silent = dial(loop, lab.context(), lab.settings);
-  auto half = dial(loop, lab.context(), lab.settings);
+  auto silent = dial(loop, fixture.context(), fixture.settings);
+  auto half = dial(loop, fixture.context(), fixture.settings);
   CHECK_FALSE(half->shake());
-  auto gone = dial(loop, lab.context(), lab.settings);
+  auto gone = dial(loop, fixture.context(), fixture.settings);
   gone->close();
   REQUIRE(loop.run_until([&] { return loop.hub.counters().count(NetEvent::tls_failed) == 3; }));
   REQUIRE(loop.run_until([&] { return !half->read(); }));
@@ -183,14 +183,14 @@ TEST_CASE("the core hears nothing of a handshake that does not end") {
 }
 
 TEST_CASE("a handshake that has begun outlasts the connect timeout, but a silent client does not") {
-  const TlsLab lab;
+  const TlsFixture fixture;
   LimitsConfig limits;
   limits.connect_timeout = 900ms;  // The hub checks once a second.
   Loopback loop(limits);
-  auto slow = dial(loop, lab.context(), lab.settings);
+  auto slow = dial(loop, fixture.context(), fixture.settings);
   CHECK_FALSE(slow->shake());
   REQUIRE(loop.run_until([&] { return slow->has_answer(); }));
-  auto silent = dial(loop, lab.context(), lab.settings);
+  auto silent = dial(loop, fixture.context(), fixture.settings);
   REQUIRE(loop.run_until([&] { return loop.hub.counters().count(NetEvent::tls_failed) == 1; }));
   REQUIRE(slow->shake());
   REQUIRE(loop.run_until([&] { return loop.count<Opened>() == 1; }));
@@ -198,20 +198,20 @@ TEST_CASE("a handshake that has begun outlasts the connect timeout, but a silent
 }
 
 TEST_CASE("handshakes beyond their memory wait, and one address keeps no other one out") {
-  const TlsLab lab;
+  const TlsFixture fixture;
   Config config;
   config.memory.max_bytes = 1;
   config.limits.connect_timeout = 60s;
   const ListenerLimits limits(config);
   Loopback loop;
   loop.hub.set_limits(limits);
-  const Context context = lab.context();
+  const Context context = fixture.context();
   const auto begin_handshake = [&](const char* address) {
     const auto [accepted, client] = tests::make_connection();
     auto origin = std::make_unique<Origin>();
     origin->address = address;
     loop.hub.offer(accepted, std::move(origin), {context});
-    auto peer = std::make_unique<TlsPeer>(client, lab.settings, nullptr);
+    auto peer = std::make_unique<TlsPeer>(client, fixture.settings, nullptr);
     REQUIRE_FALSE(peer->shake());
     return peer;
   };
@@ -236,33 +236,33 @@ TEST_CASE("handshakes beyond their memory wait, and one address keeps no other o
 }
 
 TEST_CASE("a client is whom its certificate names") {
-  TlsLab lab;
-  lab.listener.tls->client_cert = ClientCertificate::optional;
+  TlsFixture fixture;
+  fixture.listener.tls->client_cert = ClientCertificate::optional;
   Loopback loop;
-  auto alice = enter(loop, lab.context(), lab.client("alice"));
+  auto alice = enter(loop, fixture.context(), fixture.client("alice"));
   CHECK(*loop.last<Opened>().origin->certificate_user() == "alice");
-  auto nobody = enter(loop, lab.context(), lab.settings);
+  auto nobody = enter(loop, fixture.context(), fixture.settings);
   CHECK_FALSE(loop.last<Opened>().origin->certificate_user());
-  lab.listener.tls->user_from = UserFrom::none;
-  auto again = enter(loop, lab.context(), lab.client("alice"));
+  fixture.listener.tls->user_from = UserFrom::none;
+  auto again = enter(loop, fixture.context(), fixture.client("alice"));
   CHECK_FALSE(loop.last<Opened>().origin->certificate_user());
-  lab.listener.tls->user_from = UserFrom::fingerprint;
-  auto marked = enter(loop, lab.context(), lab.client("alice"));
+  fixture.listener.tls->user_from = UserFrom::fingerprint;
+  auto marked = enter(loop, fixture.context(), fixture.client("alice"));
   CHECK(loop.last<Opened>().origin->certificate_user()->size() == 64);
-  lab.listener.tls->user_from = UserFrom::san;
-  auto nameless = enter(loop, lab.context(), lab.client("alice"));
+  fixture.listener.tls->user_from = UserFrom::san;
+  auto nameless = enter(loop, fixture.context(), fixture.client("alice"));
   CHECK(*loop.last<Opened>().origin->certificate_user() == "");
 }
 
 TEST_CASE("who shows no certificate, or one of another authority, stays outside") {
-  TlsLab lab;
-  lab.listener.tls->client_cert = ClientCertificate::required;
-  Authority other(lab.directory.path(), "other");
+  TlsFixture fixture;
+  fixture.listener.tls->client_cert = ClientCertificate::required;
+  Authority other(fixture.directory.path(), "other");
   const ReplicationConfig files = other.issue("alice");
   for (const TlsSettings& settings :
-       {lab.settings, TlsSettings{lab.settings.ca, files.tls_cert, files.tls_key, 0}}) {
+       {fixture.settings, TlsSettings{fixture.settings.ca, files.tls_cert, files.tls_key, 0}}) {
     Loopback loop;
-    auto peer = dial(loop, lab.context(), settings);
+    auto peer = dial(loop, fixture.context(), settings);
     REQUIRE(loop.run_until([&] { return peer->shake(); }));  // Over TLS 1.3 it hears of it later.
     REQUIRE(loop.run_until([&] { return !peer->read(); }));
     CHECK(loop.hub.counters().count(NetEvent::tls_failed) == 1);
@@ -273,11 +273,11 @@ TEST_CASE("who shows no certificate, or one of another authority, stays outside"
 }
 
 TEST_CASE("a session is resumed where the secret is the same, and goes with its certificate") {
-  TlsLab lab;
-  lab.listener.tls->client_cert = ClientCertificate::optional;
-  const Context other = lab.context("another secret");
+  TlsFixture fixture;
+  fixture.listener.tls->client_cert = ClientCertificate::optional;
+  const Context other = fixture.context("another secret");
   for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION}) {
-    TlsSettings alice = lab.client("alice");
+    TlsSettings alice = fixture.client("alice");
     alice.version = version;
     Loopback loop;
     const auto visit = [&](const Context& context, const TlsPeer::Session& session) {
@@ -287,8 +287,8 @@ TEST_CASE("a session is resumed where the secret is the same, and goes with its 
       CHECK(*loop.last<Opened>().origin->certificate_user() == "alice");
       return peer;
     };
-    const auto session = visit(lab.context(), nullptr)->session();
-    CHECK(visit(lab.context(), session)->resumed());
+    const auto session = visit(fixture.context(), nullptr)->session();
+    CHECK(visit(fixture.context(), session)->resumed());
     CHECK_FALSE(visit(other, session)->resumed());
     CHECK(loop.hub.counters().count(NetEvent::tls_full) == 2);
     CHECK(loop.hub.counters().count(NetEvent::tls_resumed) == 1);
@@ -296,13 +296,13 @@ TEST_CASE("a session is resumed where the secret is the same, and goes with its 
 }
 
 TEST_CASE("a ticket of a listener that asks no certificate opens none that does") {
-  TlsLab lab;
+  TlsFixture fixture;
   Loopback loop;
-  auto peer = enter(loop, lab.context(), lab.client("alice"));
+  auto peer = enter(loop, fixture.context(), fixture.client("alice"));
   loop.put_out(loop.last<Opened>().connection, answer_to_ping());
   REQUIRE(loop.run_until([&] { return peer->read() && !peer->received.empty(); }));
-  lab.listener.tls->client_cert = ClientCertificate::required;
-  auto again = enter(loop, lab.context(), lab.client("alice"), peer->session());
+  fixture.listener.tls->client_cert = ClientCertificate::required;
+  auto again = enter(loop, fixture.context(), fixture.client("alice"), peer->session());
   CHECK_FALSE(again->resumed());
   CHECK(*loop.last<Opened>().origin->certificate_user() == "alice");
 }

@@ -1,6 +1,6 @@
 #include "node/problem_log.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <algorithm>
 #include <string>
@@ -13,23 +13,23 @@ TEST_CASE("slow acknowledgements are a problem of the standby only if there is o
   const auto write = [&](const std::string& text) { lines.push_back(text); };
   for (const auto& [fsync_ms, has_standby] :
        {std::pair(390UL, true), {1UL, true}, {390UL, false}, {1UL, false}}) {
-    Lab lab;
+    Fixture fixture;
     lines.clear();
     CommitTimings timings;
     ProblemLog log(write, write);
-    log.poll(lab.context(), timings, lab.now);
+    log.poll(fixture.context(), timings, fixture.now);
     for (int i = 0; i < 10; ++i) {
       timings.commit_ns.observe(400'000'000);
       timings.fsync_ns.observe(fsync_ms * 1'000'000);
     }
     PairStatus pair;
     pair.peer.connected = pair.peer.in_sync = has_standby;
-    log.watch_standby(lab.context().telemetry.notes.problems, pair, lab.now + 10s);
-    log.poll(lab.context(), timings, lab.now + 10s);
+    log.watch_standby(fixture.context().telemetry.notes.problems, pair, fixture.now + 10s);
+    log.poll(fixture.context(), timings, fixture.now + 10s);
     REQUIRE(lines.size() == 1);
     CHECK(lines[0].find("Acknowledgements take 400 ms, because") != std::string::npos);
     CHECK((lines[0].find("standby") != std::string::npos) == (fsync_ms == 1 && has_standby));
-    log.poll(lab.context(), timings, lab.now + 200s);
+    log.poll(fixture.context(), timings, fixture.now + 200s);
     REQUIRE(lines.size() == 2);
     CHECK(lines[1].starts_with("problem resolved, 1 time"));
   }

@@ -15,8 +15,8 @@ namespace {
 
 constexpr Instant kStart{1'700'000'000'000};
 
-struct StandbyLab {
-  StandbyLab() { listeners.emplace_back().port = port; }
+struct StandbyFixture {
+  StandbyFixture() { listeners.emplace_back().port = port; }
 
   SinkProblems poll(Instant now = kStart) {
     sinks.poll(listeners, now);
@@ -35,7 +35,7 @@ struct StandbyLab {
 }  // namespace
 
 TEST_CASE("a standby has the problem of each sink until the sink ends it or stops repeating it") {
-  StandbyLab standby;
+  StandbyFixture standby;
   CHECK(standby.poll().empty());
   StandbyReporter kafka(standby.io, standby.port, "$sink/kafka");
   StandbyReporter postgresql(standby.io, standby.port, "$sink/postgresql");
@@ -51,7 +51,7 @@ TEST_CASE("a standby has the problem of each sink until the sink ends it or stop
 }
 
 TEST_CASE("a sink repeats its problem for a standby that starts later") {
-  StandbyLab standby;
+  StandbyFixture standby;
   StandbyReporter kafka(standby.io, standby.port, "$sink/kafka");
   kafka.set("a wrong password");
   CHECK(standby.poll().empty());
@@ -63,7 +63,7 @@ TEST_CASE("a sink repeats its problem for a standby that starts later") {
 }
 
 TEST_CASE("a standby ignores the reports of other users, and keeps a bounded number") {
-  StandbyLab standby;
+  StandbyFixture standby;
   const Descriptor socket = open_standby_reports(standby.port).value();
   send_standby_report(standby.port, {"$sink/kafka", "forged"});
   auto received = receive_standby_report(socket);
@@ -79,7 +79,7 @@ TEST_CASE("a standby ignores the reports of other users, and keeps a bounded num
 }
 
 TEST_CASE("a socket for reports that is in use is logged once, and opened when it is free") {
-  StandbyLab standby;
+  StandbyFixture standby;
   Descriptor other = open_standby_reports(standby.port).value();
   standby.poll();
   standby.poll();

@@ -55,8 +55,8 @@ struct Visit : std::enable_shared_from_this<Visit> {
 
 }  // namespace
 
-struct FakeHttpServer::Door : std::enable_shared_from_this<Door> {
-  Door(asio::io_context& io, Answer with)
+struct FakeHttpServer::Listener : std::enable_shared_from_this<Listener> {
+  Listener(asio::io_context& io, Answer with)
       : acceptor(io, tcp::endpoint(asio::ip::address_v4::loopback(), 0)), answer(std::move(with)) {}
 
   void accept() {
@@ -75,20 +75,20 @@ struct FakeHttpServer::Door : std::enable_shared_from_this<Door> {
 };
 
 FakeHttpServer::FakeHttpServer(asio::io_context& io, Answer answer)
-    : door_(std::make_shared<Door>(io, std::move(answer))) {
-  door_->accept();
+    : listener_(std::make_shared<Listener>(io, std::move(answer))) {
+  listener_->accept();
 }
 
 FakeHttpServer::~FakeHttpServer() {
-  door_->acceptor.close();
+  listener_->acceptor.close();
 }
 
 std::string FakeHttpServer::url() const {
-  return "http://127.0.0.1:" + std::to_string(door_->acceptor.local_endpoint().port());
+  return "http://127.0.0.1:" + std::to_string(listener_->acceptor.local_endpoint().port());
 }
 
 int FakeHttpServer::connections() const {
-  return door_->connections;
+  return listener_->connections;
 }
 
 }  // namespace tandemq::tests

@@ -27,8 +27,8 @@ class FakeHttpServer {
   [[nodiscard]] int connections() const;  // Accepted so far.
 
  private:
-  struct Door;
-  std::shared_ptr<Door> door_;
+  struct Listener;
+  std::shared_ptr<Listener> listener_;
 };
 
 }  // namespace tandemq::tests

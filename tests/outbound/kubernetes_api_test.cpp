@@ -2,7 +2,7 @@
 
 #include "os/files.hpp"
 #include "tests/free_port.hpp"
-#include "tests/outbound/kubernetes_lab.hpp"
+#include "tests/outbound/kubernetes_fixture.hpp"
 #include "tests/replication/certificates.hpp"
 
 #include <cstdlib>
@@ -16,7 +16,7 @@
 namespace tandemq {
 namespace {
 
-using tests::KubernetesLab;
+using tests::KubernetesFixture;
 using Fault = KubernetesFault;
 
 const KubernetesRequest kGetLease{KubernetesRequest::Kind::lease, KubernetesRequest::Verb::get,
@@ -24,18 +24,18 @@ const KubernetesRequest kGetLease{KubernetesRequest::Kind::lease, KubernetesRequ
 
 struct Bed {
   Bed() {
-    lab.helm_apply(KubernetesRequest::Kind::lease, "1");
-    lab.controls() = {};
+    fixture.helm_apply(KubernetesRequest::Kind::lease, "1");
+    fixture.controls() = {};
   }
   // Returns the text of the error with which a request must fail.
   std::string error_of(KubernetesApi& api, Fault fault,
-                       Milliseconds timeout = KubernetesLab::kTimeout) {
-    const KubernetesResponse response = lab.call(api, kGetLease, timeout);
+                       Milliseconds timeout = KubernetesFixture::kTimeout) {
+    const KubernetesResponse response = fixture.call(api, kGetLease, timeout);
     REQUIRE_FALSE(response.has_value());
     CHECK(response.error().fault == fault);
     return response.error().text;
   }
-  bool succeeds(KubernetesApi& api) { return lab.call(api, kGetLease).has_value(); }
+  bool succeeds(KubernetesApi& api) { return fixture.call(api, kGetLease).has_value(); }
   [[nodiscard]] std::string path(const std::string& file) const {
     return access.credentials_dir + "/" + file;
   }
@@ -44,8 +44,8 @@ struct Bed {
   }
 
   asio::io_context io;
-  KubernetesLab lab{io, KubernetesLab::Api::stand_in};
-  KubernetesAccess access = lab.access("node");
+  KubernetesFixture fixture{io, KubernetesFixture::Api::stand_in};
+  KubernetesAccess access = fixture.access("node");
 };
 
 }  // namespace
@@ -68,10 +68,10 @@ TEST_CASE("a renewed token is used on the same connection to the Kubernetes API"
   bed.access.refresh_interval = 0ms;
   KubernetesApi api(bed.io, bed.access);
   REQUIRE(bed.succeeds(api));
-  CHECK(bed.lab.controls().token == "node");
+  CHECK(bed.fixture.controls().token == "node");
   bed.put("token", "node.renewed\n");
-  while (bed.lab.controls().token != "node.renewed") REQUIRE(bed.succeeds(api));
-  CHECK(bed.lab.controls().connections == 1);
+  while (bed.fixture.controls().token != "node.renewed") REQUIRE(bed.succeeds(api));
+  CHECK(bed.fixture.controls().connections == 1);
 }
 
 TEST_CASE("unusable credentials are named, and read again for the next request") {
@@ -89,7 +89,7 @@ TEST_CASE("unusable credentials are named, and read again for the next request")
   const tests::Authority stranger(bed.access.credentials_dir, "stranger");
   bed.put("ca.crt", read_file(stranger.file()).value());
   CHECK(bed.error_of(api, Fault::credentials).find("certificate is refused") != std::string::npos);
-  CHECK(bed.lab.controls().methods.empty());
+  CHECK(bed.fixture.controls().methods.empty());
   bed.put("ca.crt", authority);
   CHECK(bed.error_of(api, Fault::unauthorized) ==
         "cannot get the Lease iot/mq: the API rejects the service account's token (HTTP 401)");
@@ -111,19 +111,19 @@ TEST_CASE("a connection to the Kubernetes API that hangs is abandoned") {
   Bed bed;
   KubernetesApi api(bed.io, bed.access);
   REQUIRE(bed.succeeds(api));
-  bed.lab.controls().hangs = true;
+  bed.fixture.controls().hangs = true;
   CHECK(bed.error_of(api, Fault::unreachable, 20ms) ==
         "cannot get the Lease iot/mq: the API at " + bed.access.url.text +
             " does not respond (no response in time)");
-  bed.lab.controls().hangs = false;
+  bed.fixture.controls().hangs = false;
   CHECK(bed.succeeds(api));
-  CHECK(bed.lab.controls().connections == 2);
+  CHECK(bed.fixture.controls().connections == 2);
 }
 
 TEST_CASE("a Kubernetes API that is down or overloaded is an outage, and no missing object") {
   Bed bed;
   KubernetesApi api(bed.io, bed.access);
-  auto& controls = bed.lab.controls();
+  auto& controls = bed.fixture.controls();
   controls.body = R"({"kind":"Status","message":"try\nlater"})";
   for (const int status : {429, 500, 503}) {
     controls.status = status;
@@ -153,7 +153,7 @@ TEST_CASE("a request to the Kubernetes API that was dropped reports nothing") {
   KubernetesApi api(bed.io, bed.access);
   int calls = 0;
   for (int i = 0; i < 2; ++i) {  // While it waits for the files, and then for the response.
-    api.send(kGetLease, KubernetesLab::kTimeout, [&](const KubernetesResponse&) { ++calls; });
+    api.send(kGetLease, KubernetesFixture::kTimeout, [&](const KubernetesResponse&) { ++calls; });
     api.disconnect();
     CHECK(bed.succeeds(api));
   }

@@ -17,7 +17,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-struct Lab {
+struct Fixture {
   TempDirectory directory;
   MemoryStore store;
   RecordedHistory history{store};
@@ -75,63 +75,63 @@ void append_to(const std::string& path, const std::string& bytes) {
 }  // namespace
 
 TEST_CASE("what the log holds is archived, and the next archive goes on in the same segment") {
-  Lab lab;
-  for (int i = 0; i < 3; ++i) lab.record();
-  lab.archive_all();
-  CHECK(lab.read() == Lsns{1, 2, 3});
-  Archive archive = lab.archive();
-  lab.record();
+  Fixture fixture;
+  for (int i = 0; i < 3; ++i) fixture.record();
+  fixture.archive_all();
+  CHECK(fixture.read() == Lsns{1, 2, 3});
+  Archive archive = fixture.archive();
+  fixture.record();
   CHECK_FALSE(archive.advance());
   CHECK(archive.synced_lsn() == 4);
-  lab.record();
+  fixture.record();
   CHECK_FALSE(archive.advance());
-  CHECK(lab.read() == Lsns{1, 2, 3, 4, 5});
-  CHECK(lab.files() == std::vector<std::string>{kFirst});
-  CHECK(lab.news.empty());
-  CHECK(lab.troubles.empty());
+  CHECK(fixture.read() == Lsns{1, 2, 3, 4, 5});
+  CHECK(fixture.files() == std::vector<std::string>{kFirst});
+  CHECK(fixture.news.empty());
+  CHECK(fixture.troubles.empty());
 }
 
 TEST_CASE("archived records are the bytes of the log, read from any position on") {
-  Lab lab;
-  lab.record();
-  const Position first = lab.history.position;
-  lab.record();
-  lab.archive_all();
-  CHECK(lab.read(first) == Lsns{2});
-  CHECK(lab.read(lab.history.position).empty());
+  Fixture fixture;
+  fixture.record();
+  const Position first = fixture.history.position;
+  fixture.record();
+  fixture.archive_all();
+  CHECK(fixture.read(first) == Lsns{2});
+  CHECK(fixture.read(fixture.history.position).empty());
   std::string bytes;
-  CHECK(read_history(list_segments(lab.path).value(), first,
+  CHECK(read_history(list_segments(fixture.path).value(), first,
                      [&](const OpenedRecord&, ByteView record) {
                        bytes = record;
                        return false;
                      }));
-  CHECK(bytes == tests::log_of(lab.store)[1].second);
+  CHECK(bytes == tests::log_of(fixture.store)[1].second);
   Position other = first;
   other.chain ^= 1U;
-  CHECK(lab.read(other).empty());
-  CHECK(lab.error == "another history");
+  CHECK(fixture.read(other).empty());
+  CHECK(fixture.error == "another history");
 }
 
 TEST_CASE("a full segment is followed by another, and the log may forget what is archived") {
-  Lab lab;
-  Archive archive = lab.archive(1'000);
+  Fixture fixture;
+  Archive archive = fixture.archive(1'000);
   for (int i = 0; i < 6; ++i) {
-    lab.record(400);
+    fixture.record(400);
     while (archive.advance()) continue;
-    lab.store.trim(archive.synced_lsn());
+    fixture.store.trim(archive.synced_lsn());
   }
-  CHECK(lab.read() == Lsns{1, 2, 3, 4, 5, 6});
-  CHECK(lab.files().size() == 2);
-  lab.record();
-  lab.archive_all(1'000);
-  CHECK(lab.files().size() == 3);
-  CHECK(lab.read().back() == 7);
+  CHECK(fixture.read() == Lsns{1, 2, 3, 4, 5, 6});
+  CHECK(fixture.files().size() == 2);
+  fixture.record();
+  fixture.archive_all(1'000);
+  CHECK(fixture.files().size() == 3);
+  CHECK(fixture.read().back() == 7);
 }
 
 TEST_CASE("much that is missing is copied in steps") {
-  Lab lab;
-  for (int i = 0; i < 10; ++i) lab.record(1'000'000);
-  Archive archive = lab.archive();
+  Fixture fixture;
+  for (int i = 0; i < 10; ++i) fixture.record(1'000'000);
+  Archive archive = fixture.archive();
   CHECK(archive.advance());
   CHECK(archive.synced_lsn() == 5);
   CHECK_FALSE(archive.advance());
@@ -139,120 +139,121 @@ TEST_CASE("much that is missing is copied in steps") {
 }
 
 TEST_CASE("before it knows its end the archive says that nothing is archived") {
-  Lab lab;
-  lab.record();
-  lab.archive_all();
-  CHECK(lab.archive().synced_lsn() == 0);
+  Fixture fixture;
+  fixture.record();
+  fixture.archive_all();
+  CHECK(fixture.archive().synced_lsn() == 0);
 }
 
 TEST_CASE("a torn tail is left behind: the next segment begins where it does") {
-  Lab lab;
-  lab.record();
-  lab.record();
-  lab.archive_all();
-  const std::string path = segment_path(lab.path, 1);
+  Fixture fixture;
+  fixture.record();
+  fixture.record();
+  fixture.archive_all();
+  const std::string path = segment_path(fixture.path, 1);
   fs::resize_file(path, fs::file_size(path) - 3);
-  CHECK(lab.read() == Lsns{1});
-  CHECK(lab.error.ends_with("is damaged or incomplete at record 2"));
-  lab.archive_all();
-  CHECK(lab.files() == std::vector<std::string>{kFirst, "log-00000000000000000002.tqlog"});
-  CHECK(lab.read() == Lsns{1, 2});
-  append_to(segment_path(lab.path, 2), "half a header");
-  lab.record();
-  lab.archive_all();
-  CHECK(lab.read() == Lsns{1, 2, 3});
+  CHECK(fixture.read() == Lsns{1});
+  CHECK(fixture.error.ends_with("is damaged or incomplete at record 2"));
+  fixture.archive_all();
+  CHECK(fixture.files() == std::vector<std::string>{kFirst, "log-00000000000000000002.tqlog"});
+  CHECK(fixture.read() == Lsns{1, 2});
+  append_to(segment_path(fixture.path, 2), "half a header");
+  fixture.record();
+  fixture.archive_all();
+  CHECK(fixture.read() == Lsns{1, 2, 3});
 }
 
 TEST_CASE("a segment without one whole record is moved aside") {
-  Lab lab;
-  lab.record();
-  lab.archive_all();
-  fs::resize_file(segment_path(lab.path, 1), 10);
-  lab.archive_all();
-  CHECK(lab.read() == Lsns{1});
-  CHECK(lab.news.size() == 1);
+  Fixture fixture;
+  fixture.record();
+  fixture.archive_all();
+  fs::resize_file(segment_path(fixture.path, 1), 10);
+  fixture.archive_all();
+  CHECK(fixture.read() == Lsns{1});
+  CHECK(fixture.news.size() == 1);
 }
 
 TEST_CASE("what the log forgot before it was archived is a gap, which is told when it is read") {
-  Lab lab;
-  for (int i = 0; i < 3; ++i) lab.record();
-  lab.archive_all();
-  for (int i = 0; i < 3; ++i) lab.record();
-  lab.store.trim(6);
-  lab.archive_all();
-  REQUIRE(lab.news.size() == 1);
-  CHECK(lab.news[0].find("lacks the records 4 to 5") != std::string::npos);
-  CHECK(lab.files().size() == 2);
-  CHECK(lab.read() == Lsns{1, 2, 3});
-  CHECK(lab.error == "the archive lacks the records 4 to 5");
+  Fixture fixture;
+  for (int i = 0; i < 3; ++i) fixture.record();
+  fixture.archive_all();
+  for (int i = 0; i < 3; ++i) fixture.record();
+  fixture.store.trim(6);
+  fixture.archive_all();
+  REQUIRE(fixture.news.size() == 1);
+  CHECK(fixture.news[0].find("lacks the records 4 to 5") != std::string::npos);
+  CHECK(fixture.files().size() == 2);
+  CHECK(fixture.read() == Lsns{1, 2, 3});
+  CHECK(fixture.error == "the archive lacks the records 4 to 5");
 }
 
 TEST_CASE("an archive that was switched on late begins where the log does") {
-  Lab lab;
-  for (int i = 0; i < 3; ++i) lab.record();
-  lab.store.trim(3);
-  lab.archive_all();
-  CHECK(lab.read().empty());
-  CHECK(lab.error == "the archive lacks the records 1 to 2");
-  CHECK(lab.files() == std::vector<std::string>{"log-00000000000000000003.tqlog"});
+  Fixture fixture;
+  for (int i = 0; i < 3; ++i) fixture.record();
+  fixture.store.trim(3);
+  fixture.archive_all();
+  CHECK(fixture.read().empty());
+  CHECK(fixture.error == "the archive lacks the records 1 to 2");
+  CHECK(fixture.files() == std::vector<std::string>{"log-00000000000000000003.tqlog"});
 }
 
 TEST_CASE("damage in the middle of the archive ends what can be read, with an error") {
-  Lab lab;
+  Fixture fixture;
   for (int i = 0; i < 4; ++i) {
-    lab.record(100);
-    lab.archive_all(100);
+    fixture.record(100);
+    fixture.archive_all(100);
   }
-  REQUIRE(lab.files().size() == 4);
-  fs::resize_file(segment_path(lab.path, 2), 60);
-  CHECK(lab.read() == Lsns{1});
-  CHECK(lab.error.ends_with("is damaged or incomplete at record 2"));
+  REQUIRE(fixture.files().size() == 4);
+  fs::resize_file(segment_path(fixture.path, 2), 60);
+  CHECK(fixture.read() == Lsns{1});
+  CHECK(fixture.error.ends_with("is damaged or incomplete at record 2"));
 }
 
 TEST_CASE("a log that does not continue the archive begins a timeline where the two differ") {
-  Lab lab;
-  for (int i = 0; i < 4; ++i) lab.record(10, i < 2 ? 1'000 : 1'111);
-  lab.archive_all();
-  Lab other;
-  other.path = lab.path;
+  Fixture fixture;
+  for (int i = 0; i < 4; ++i) fixture.record(10, i < 2 ? 1'000 : 1'111);
+  fixture.archive_all();
+  Fixture other;
+  other.path = fixture.path;
   for (int i = 0; i < 6; ++i) other.record();
   other.archive_all();
-  CHECK(lab.read() == Lsns{1, 2, 3, 4, 5, 6});
-  CHECK(lab.error.empty());
+  CHECK(fixture.read() == Lsns{1, 2, 3, 4, 5, 6});
+  CHECK(fixture.error.empty());
   REQUIRE(other.news.size() == 1);
   CHECK(other.news[0].ends_with("timeline 2 begins with record 3"));
-  lab.record();
-  lab.archive_all();
-  CHECK(lab.files() == std::vector<std::string>{kFirst, "log-00000000000000000003-2.tqlog",
-                                                "log-00000000000000000005-3.tqlog"});
+  fixture.record();
+  fixture.archive_all();
+  CHECK(fixture.files() == std::vector<std::string>{kFirst, "log-00000000000000000003-2.tqlog",
+                                                    "log-00000000000000000005-3.tqlog"});
 }
 
 TEST_CASE("a directory that cannot be written is told once, and tried again") {
-  Lab lab;
-  lab.record();
-  REQUIRE(write_file(lab.path, "a file stands in the way"));
-  Archive archive = lab.archive();
+  Fixture fixture;
+  fixture.record();
+  REQUIRE(write_file(fixture.path, "a file stands in the way"));
+  Archive archive = fixture.archive();
   CHECK_FALSE(archive.advance());
   CHECK_FALSE(archive.advance());
   CHECK(archive.synced_lsn() == 0);
-  REQUIRE(lab.troubles.size() == 1);
-  CHECK(lab.troubles[0].find(lab.path) != std::string::npos);
-  fs::remove(lab.path);
+  REQUIRE(fixture.troubles.size() == 1);
+  CHECK(fixture.troubles[0].find(fixture.path) != std::string::npos);
+  fs::remove(fixture.path);
   CHECK_FALSE(archive.advance());
   CHECK(archive.synced_lsn() == 1);
-  CHECK(lab.news == std::vector<std::string>{"the log is archived again"});
+  CHECK(fixture.news == std::vector<std::string>{"the log is archived again"});
   // And in the middle of its life.
-  fs::remove_all(lab.path);
-  lab.archive_all();
+  fs::remove_all(fixture.path);
+  fixture.archive_all();
 }
 
 TEST_CASE("a file of another format is not read as an archive") {
-  Lab lab;
-  fs::create_directories(lab.path);
-  REQUIRE(write_file(segment_path(lab.path, 1), std::string("TQLOG\x09") + std::string(8, '\0')));
-  CHECK(lab.read().empty());
-  CHECK(lab.error.find("has format 9, but only format 1") != std::string::npos);
-  Lab stranger;
+  Fixture fixture;
+  fs::create_directories(fixture.path);
+  REQUIRE(
+      write_file(segment_path(fixture.path, 1), std::string("TQLOG\x09") + std::string(8, '\0')));
+  CHECK(fixture.read().empty());
+  CHECK(fixture.error.find("has format 9, but only format 1") != std::string::npos);
+  Fixture stranger;
   fs::create_directories(stranger.path);
   REQUIRE(write_file(segment_path(stranger.path, 1), "something else altogether"));
   CHECK(stranger.read().empty());

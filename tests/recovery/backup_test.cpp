@@ -29,8 +29,8 @@ std::unique_ptr<RocksStore> open_store(const std::string& directory) {
   return std::move(*store);
 }
 
-struct Lab {
-  Lab() { history.begin(); }
+struct Fixture {
+  Fixture() { history.begin(); }
 
   TempDirectory directory;
   std::string data_dir = directory.path() + "/data";
@@ -76,30 +76,30 @@ std::string problem(const Result<T>& result) {
 }  // namespace
 
 TEST_CASE("a backup of a store in use is restored to the state that it had") {
-  Lab lab;
-  lab.history.go_on();
-  const auto backup = lab.create();
+  Fixture fixture;
+  fixture.history.go_on();
+  const auto backup = fixture.create();
   REQUIRE_MESSAGE(backup, problem(backup));
-  CHECK(backup->position == lab.history.position);
+  CHECK(backup->position == fixture.history.position);
   CHECK(backup->sessions == 2);
-  CHECK(backup->digest == lab.history.state.digest());
-  const std::uint64_t digest = lab.history.state.digest();
-  lab.history.record({SessionEnded{kBob}});  // After it.
-  const auto restored = lab.restore();
+  CHECK(backup->digest == fixture.history.state.digest());
+  const std::uint64_t digest = fixture.history.state.digest();
+  fixture.history.record({SessionEnded{kBob}});  // After it.
+  const auto restored = fixture.restore();
   REQUIRE_MESSAGE(restored, problem(restored));
   CHECK(restored->position == backup->position);
   CHECK(restored->last_at == Instant{6'000});
   CHECK(restored->digest == digest);
   CHECK(restored->moved_to.empty());
-  CHECK(lab.restored_digest() == digest);
-  CHECK_FALSE(fs::exists(lab.target + "/restore.tmp"));
+  CHECK(fixture.restored_digest() == digest);
+  CHECK_FALSE(fs::exists(fixture.target + "/restore.tmp"));
 }
 
 TEST_CASE("backup.json says what the backup is, and without it there is none") {
-  Lab lab;
-  const auto created = lab.create();
+  Fixture fixture;
+  const auto created = fixture.create();
   REQUIRE_MESSAGE(created, problem(created));
-  const auto read = read_backup(lab.backup);
+  const auto read = read_backup(fixture.backup);
   REQUIRE_MESSAGE(read, problem(read));
   CHECK(read->created_at == Instant{9'000});
   CHECK(read->node == "a");
@@ -107,132 +107,135 @@ TEST_CASE("backup.json says what the backup is, and without it there is none") {
   CHECK(read->sessions == 2);
   CHECK(read->messages == created->messages);
   CHECK(read->digest == created->digest);
-  fs::remove(lab.backup + "/backup.json");
-  CHECK(problem(lab.restore()).find("holds no backup") != std::string::npos);
-  REQUIRE(write_file(lab.backup + "/backup.json", "{\"format\": 77}"));
-  CHECK(problem(lab.restore()).find("has format 77") != std::string::npos);
+  fs::remove(fixture.backup + "/backup.json");
+  CHECK(problem(fixture.restore()).find("holds no backup") != std::string::npos);
+  REQUIRE(write_file(fixture.backup + "/backup.json", "{\"format\": 77}"));
+  CHECK(problem(fixture.restore()).find("has format 77") != std::string::npos);
 }
 
 TEST_CASE("a backup is not made where something is already") {
-  Lab lab;
-  fs::create_directory(lab.backup);
-  REQUIRE(lab.create());
-  CHECK(problem(lab.create()).find("is not empty") != std::string::npos);
-  CHECK(read_backup(lab.backup));
+  Fixture fixture;
+  fs::create_directory(fixture.backup);
+  REQUIRE(fixture.create());
+  CHECK(problem(fixture.create()).find("is not empty") != std::string::npos);
+  CHECK(read_backup(fixture.backup));
 }
 
 TEST_CASE("a store that is there is replaced only on demand, and kept") {
-  Lab lab;
-  REQUIRE(lab.create());
-  lab.target = lab.data_dir;
-  CHECK(problem(lab.restore()).find("holds a store already; --replace") != std::string::npos);
-  lab.history.go_on();
-  lab.store.reset();
+  Fixture fixture;
+  REQUIRE(fixture.create());
+  fixture.target = fixture.data_dir;
+  CHECK(problem(fixture.restore()).find("holds a store already; --replace") != std::string::npos);
+  fixture.history.go_on();
+  fixture.store.reset();
   RestoreRequest order;
   order.replace = true;
-  const auto restored = lab.restore(order);
+  const auto restored = fixture.restore(order);
   REQUIRE_MESSAGE(restored, problem(restored));
   CHECK(restored->position.lsn == 3);
-  CHECK(open_store(lab.data_dir + "/store")->last_lsn() == 3);
-  CHECK(restored->moved_to == lab.data_dir + "/quarantine/10000");
+  CHECK(open_store(fixture.data_dir + "/store")->last_lsn() == 3);
+  CHECK(restored->moved_to == fixture.data_dir + "/quarantine/10000");
   CHECK(open_store(restored->moved_to + "/store")->last_lsn() == 6);
 }
 
 TEST_CASE("a restore that cannot move the old store moves everything else back") {
-  Lab lab;
-  REQUIRE(lab.create());
+  Fixture fixture;
+  REQUIRE(fixture.create());
   for (const char* const name : {"/store/old", "/store.new/older", "/quarantine/10000/store/taken"})
-    fs::create_directories(lab.target + name);
-  REQUIRE(write_file(lab.target + "/config.bases", "bases"));
+    fs::create_directories(fixture.target + name);
+  REQUIRE(write_file(fixture.target + "/config.bases", "bases"));
   const auto paths = [&] {
-    return std::set<fs::path>(fs::recursive_directory_iterator(lab.target), {});
+    return std::set<fs::path>(fs::recursive_directory_iterator(fixture.target), {});
   };
   const std::set<fs::path> before = paths();
   RestoreRequest order;
   order.replace = true;
-  const auto refused = lab.restore(order);
+  const auto refused = fixture.restore(order);
   REQUIRE_FALSE(refused);
   CHECK(problem(refused).find("/store cannot be moved to") != std::string::npos);
   CHECK(refused.error().cause == Error::Cause::other);
   CHECK(paths() == before);
 
-  fs::remove_all(lab.target + "/quarantine");
-  REQUIRE(lab.restore(order));
-  CHECK_FALSE(fs::exists(lab.target + "/config.bases"));
-  CHECK_FALSE(fs::exists(lab.target + "/config.bases.old"));
+  fs::remove_all(fixture.target + "/quarantine");
+  REQUIRE(fixture.restore(order));
+  CHECK_FALSE(fs::exists(fixture.target + "/config.bases"));
+  CHECK_FALSE(fs::exists(fixture.target + "/config.bases.old"));
 }
 
 TEST_CASE("a damaged backup changes nothing") {
-  Lab lab;
-  REQUIRE(lab.create());
-  damage_row(*open_store(lab.backup + "/store"), Table::sessions, std::string("\0\0\0\1", 4));
-  CHECK(problem(lab.restore()).find("the backup is damaged:\nsessions row") == 0);
-  CHECK_FALSE(fs::exists(lab.target + "/store"));
-  CHECK_FALSE(fs::exists(lab.target + "/restore.tmp"));
+  Fixture fixture;
+  REQUIRE(fixture.create());
+  damage_row(*open_store(fixture.backup + "/store"), Table::sessions, std::string("\0\0\0\1", 4));
+  CHECK(problem(fixture.restore()).find("the backup is damaged:\nsessions row") == 0);
+  CHECK_FALSE(fs::exists(fixture.target + "/store"));
+  CHECK_FALSE(fs::exists(fixture.target + "/restore.tmp"));
 }
 
 TEST_CASE("the archive takes a backup on to a point in time, exactly") {
-  Lab lab;
-  REQUIRE(lab.create());
-  lab.history.record({SessionEnded{kBob}}, 10'000);
-  const std::uint64_t digest = lab.history.state.digest();
-  lab.history.record({SessionEnded{kAnn}}, 10'001);
-  lab.archive_all();
-  const auto restored = lab.restore(lab.until(10'000));
+  Fixture fixture;
+  REQUIRE(fixture.create());
+  fixture.history.record({SessionEnded{kBob}}, 10'000);
+  const std::uint64_t digest = fixture.history.state.digest();
+  fixture.history.record({SessionEnded{kAnn}}, 10'001);
+  fixture.archive_all();
+  const auto restored = fixture.restore(fixture.until(10'000));
   REQUIRE_MESSAGE(restored, problem(restored));
   CHECK(restored->position.lsn == 4);
   CHECK(restored->archived == 1);
   CHECK(restored->last_at == Instant{10'000});
   CHECK(restored->timeline == 1);
-  CHECK(lab.restored_digest() == digest);
+  CHECK(fixture.restored_digest() == digest);
 }
 
 TEST_CASE("without a time the archive is followed to its end") {
-  Lab lab;
-  REQUIRE(lab.create());
-  lab.history.go_on();
-  lab.archive_all();
-  RestoreRequest order = lab.until(0);
+  Fixture fixture;
+  REQUIRE(fixture.create());
+  fixture.history.go_on();
+  fixture.archive_all();
+  RestoreRequest order = fixture.until(0);
   order.until.reset();
-  const auto restored = lab.restore(order);
+  const auto restored = fixture.restore(order);
   REQUIRE_MESSAGE(restored, problem(restored));
-  CHECK(restored->position == lab.history.position);
-  CHECK(restored->digest == lab.history.state.digest());
+  CHECK(restored->position == fixture.history.position);
+  CHECK(restored->digest == fixture.history.state.digest());
 }
 
 TEST_CASE("an archive that ends before the time is an error, and changes nothing") {
-  Lab lab;
-  REQUIRE(lab.create());
-  lab.history.go_on();
-  lab.archive_all();
-  CHECK(problem(lab.restore(lab.until(6'001))).ends_with("use --until=1970-01-01T00:00:06.000Z"));
-  CHECK_FALSE(fs::exists(lab.target + "/store"));
-  CHECK(lab.restore(lab.until(6'000)).value().archived == 3);
+  Fixture fixture;
+  REQUIRE(fixture.create());
+  fixture.history.go_on();
+  fixture.archive_all();
+  CHECK(problem(fixture.restore(fixture.until(6'001)))
+            .ends_with("use --until=1970-01-01T00:00:06.000Z"));
+  CHECK_FALSE(fs::exists(fixture.target + "/store"));
+  CHECK(fixture.restore(fixture.until(6'000)).value().archived == 3);
 }
 
 TEST_CASE("a backup is not taken back to a time before it") {
-  Lab lab;
-  REQUIRE(lab.create());
-  lab.archive_all();
-  CHECK(problem(lab.restore(lab.until(2'999))).find("use an older one") != std::string::npos);
-  CHECK(lab.restore(lab.until(3'000)));
+  Fixture fixture;
+  REQUIRE(fixture.create());
+  fixture.archive_all();
+  CHECK(problem(fixture.restore(fixture.until(2'999))).find("use an older one") !=
+        std::string::npos);
+  CHECK(fixture.restore(fixture.until(3'000)));
 }
 
 TEST_CASE("a gap in the archive before the time is an error, and changes nothing") {
-  Lab lab;
-  REQUIRE(lab.create());
-  lab.history.go_on();
-  lab.store->trim(6);
-  lab.archive_all();
-  CHECK(problem(lab.restore(lab.until(6'000))).find("the archive lacks the records before 6") == 0);
-  CHECK_FALSE(fs::exists(lab.target + "/store"));
+  Fixture fixture;
+  REQUIRE(fixture.create());
+  fixture.history.go_on();
+  fixture.store->trim(6);
+  fixture.archive_all();
+  CHECK(problem(fixture.restore(fixture.until(6'000)))
+            .find("the archive lacks the records before 6") == 0);
+  CHECK_FALSE(fs::exists(fixture.target + "/store"));
 }
 
 TEST_CASE("what a restore left that was interrupted is in nobody's way") {
-  Lab lab;
-  REQUIRE(lab.create());
-  fs::create_directories(lab.target + "/restore.tmp");
-  REQUIRE(write_file(lab.target + "/restore.tmp/CURRENT", "half of it"));
-  const auto restored = lab.restore();
+  Fixture fixture;
+  REQUIRE(fixture.create());
+  fs::create_directories(fixture.target + "/restore.tmp");
+  REQUIRE(write_file(fixture.target + "/restore.tmp/CURRENT", "half of it"));
+  const auto restored = fixture.restore();
   CHECK_MESSAGE(restored, problem(restored));
 }

@@ -79,46 +79,46 @@ Records prefix(Records log, std::size_t size) {
 TEST_CASE("every moment of every history stays restorable after any sequence of restores") {
   for (unsigned seed = 1; seed <= 6; ++seed) {
     CAPTURE(seed);
-    std::mt19937 dice(seed);
-    Timelines lab;
-    lab.segment_bytes = seed % 2 == 0 ? 200 : Archive::kSegmentBytes;
-    std::vector<Records> logs{lab.run({}, 5)};
+    std::mt19937 random(seed);
+    Timelines fixture;
+    fixture.segment_bytes = seed % 2 == 0 ? 200 : Archive::kSegmentBytes;
+    std::vector<Records> logs{fixture.run({}, 5)};
     for (int i = 0; i < 6; ++i) {
-      if (dice() % 4 == 0) lab.run({}, 1 + dice() % 8);  // An empty start.
-      const Records& old = logs[dice() % logs.size()];
-      const std::size_t size = 2 + dice() % (old.size() - 1);
-      logs.push_back(lab.run(prefix(old, size), 1 + dice() % 4, 1 + dice() % size));
-      CHECK(lab.reach(logs[0][1]) == logs.back().back().position);
+      if (random() % 4 == 0) fixture.run({}, 1 + random() % 8);  // An empty start.
+      const Records& old = logs[random() % logs.size()];
+      const std::size_t size = 2 + random() % (old.size() - 1);
+      logs.push_back(fixture.run(prefix(old, size), 1 + random() % 4, 1 + random() % size));
+      CHECK(fixture.reach(logs[0][1]) == logs.back().back().position);
     }
     for (const Records& log : logs)
       for (std::size_t i = 1; i < log.size(); ++i)
-        CHECK(lab.reach(log[1], Timelines::time_of(log[i])) == log[i].position);
+        CHECK(fixture.reach(log[1], Timelines::time_of(log[i])) == log[i].position);
   }
 }
 
 TEST_CASE("a time between two records is restored, and a time after the last one is refused") {
-  Timelines lab;
-  const Records first = lab.run({}, 4);
-  const Records second = lab.run(prefix(first, 2), 2);
-  CHECK(lab.reach(first[1], Instant{1'025}) == first[1].position);
-  CHECK(lab.reach(first[1], Instant{1'035}) == first[2].position);
-  CHECK(lab.reach(first[1], Instant{1'055}) == second[2].position);
-  CHECK(lab.reach(first[1], Instant{1'035}, 2) == first[1].position);
-  CHECK(lab.reach(first[1], {}, 1) == first[3].position);
-  lab.reach(first[1], Instant{1'045});
-  CHECK(lab.fails_with("use --until=1970-01-01T00:00:01.040Z --timeline=1"));
-  lab.reach(first[2], Instant{1'055});  // This backup is not part of the second history.
-  CHECK(lab.fails_with("timeline 1 ends before --until"));
-  lab.reach(first[1], {}, 3);
-  CHECK(lab.fails_with("has no timeline 3"));
+  Timelines fixture;
+  const Records first = fixture.run({}, 4);
+  const Records second = fixture.run(prefix(first, 2), 2);
+  CHECK(fixture.reach(first[1], Instant{1'025}) == first[1].position);
+  CHECK(fixture.reach(first[1], Instant{1'035}) == first[2].position);
+  CHECK(fixture.reach(first[1], Instant{1'055}) == second[2].position);
+  CHECK(fixture.reach(first[1], Instant{1'035}, 2) == first[1].position);
+  CHECK(fixture.reach(first[1], {}, 1) == first[3].position);
+  fixture.reach(first[1], Instant{1'045});
+  CHECK(fixture.fails_with("use --until=1970-01-01T00:00:01.040Z --timeline=1"));
+  fixture.reach(first[2], Instant{1'055});  // This backup is not part of the second history.
+  CHECK(fixture.fails_with("timeline 1 ends before --until"));
+  fixture.reach(first[1], {}, 3);
+  CHECK(fixture.fails_with("has no timeline 3"));
 }
 
 TEST_CASE("an empty start does not hide the archive, and another history is refused") {
-  Timelines lab;
-  const Records log = lab.run({}, 4);
-  lab.run({}, 1);
-  lab.run({}, 6);
-  CHECK(lab.reach(log[1]) == log[3].position);
+  Timelines fixture;
+  const Records log = fixture.run({}, 4);
+  fixture.run({}, 1);
+  fixture.run({}, 6);
+  CHECK(fixture.reach(log[1]) == log[3].position);
   Timelines other;
   other.now = Instant{5'000};
   other.reach(log[1]);
@@ -131,58 +131,58 @@ TEST_CASE("an empty start does not hide the archive, and another history is refu
 }
 
 TEST_CASE("a restore does not cross or ignore the gap that a full sync leaves") {
-  Timelines lab;
+  Timelines fixture;
   Timelines peer;
   const Records log = peer.run({}, 8);
-  lab.run(prefix(log, 3), 0);
-  lab.run(log, 0, 6);
-  CHECK(lab.reach(log[1], Instant{1'025}) == log[1].position);
-  CHECK(lab.reach(log[4]) == log[7].position);
-  lab.reach(log[1]);
-  CHECK(lab.fails_with("lacks the records before 6"));
-  lab.reach(log[1], Instant{1'045});
-  CHECK(lab.fails_with("timeline 1 ends before --until"));
+  fixture.run(prefix(log, 3), 0);
+  fixture.run(log, 0, 6);
+  CHECK(fixture.reach(log[1], Instant{1'025}) == log[1].position);
+  CHECK(fixture.reach(log[4]) == log[7].position);
+  fixture.reach(log[1]);
+  CHECK(fixture.fails_with("lacks the records before 6"));
+  fixture.reach(log[1], Instant{1'045});
+  CHECK(fixture.fails_with("timeline 1 ends before --until"));
 }
 
 TEST_CASE("a missing, damaged or unreadable segment fails only the restores that need it") {
   for (const char* harm : {"lacks the records 4 to 4", "is damaged", "cannot be read"}) {
     CAPTURE(harm);
-    Timelines lab;
-    const Records first = lab.run({}, 5);
-    const Records second = lab.run(prefix(first, 3), 2);
-    const std::string path = segment_path(lab.directory.path(), 4);
+    Timelines fixture;
+    const Records first = fixture.run({}, 5);
+    const Records second = fixture.run(prefix(first, 3), 2);
+    const std::string path = segment_path(fixture.directory.path(), 4);
     if (harm[0] == 'i') {
       std::fstream(path).seekp(40).put('\xff');
     } else {
       fs::remove(path);
       if (harm[0] == 'c') fs::create_directory(path);
     }
-    lab.reach(first[0], Instant{1'045});
-    CHECK(lab.fails_with(harm));
-    lab.reach(first[0], {}, 1);
-    CHECK(lab.fails_with("use --until=1970-01-01T00:00:01.030Z"));
-    CHECK(lab.reach(first[0], Instant{1'030}, 1) == first[2].position);
-    CHECK(lab.reach(first[0]) == second[4].position);
+    fixture.reach(first[0], Instant{1'045});
+    CHECK(fixture.fails_with(harm));
+    fixture.reach(first[0], {}, 1);
+    CHECK(fixture.fails_with("use --until=1970-01-01T00:00:01.030Z"));
+    CHECK(fixture.reach(first[0], Instant{1'030}, 1) == first[2].position);
+    CHECK(fixture.reach(first[0]) == second[4].position);
   }
 }
 
 TEST_CASE("a later restore of the same backup does not hide that old segments were deleted") {
-  Timelines lab;
-  const Records log = lab.run({}, 6);
-  lab.run(prefix(log, 2), 2);
-  for (Lsn lsn = 1; lsn <= 4; ++lsn) fs::remove(segment_path(lab.directory.path(), lsn));
+  Timelines fixture;
+  const Records log = fixture.run({}, 6);
+  fixture.run(prefix(log, 2), 2);
+  for (Lsn lsn = 1; lsn <= 4; ++lsn) fs::remove(segment_path(fixture.directory.path(), lsn));
   for (const std::int64_t ms : {1'035, 1'055}) {
-    lab.reach(log[1], Instant{ms});
-    CHECK(lab.fails_with("lacks the records before 5"));
+    fixture.reach(log[1], Instant{ms});
+    CHECK(fixture.fails_with("lacks the records before 5"));
   }
 }
 
 TEST_CASE("damage in the newest segment is not taken for the end of the archive") {
-  Timelines lab;
-  lab.segment_bytes = Archive::kSegmentBytes;
-  const Records log = lab.run({}, 4);
-  const std::string path = segment_path(lab.directory.path(), 1);
+  Timelines fixture;
+  fixture.segment_bytes = Archive::kSegmentBytes;
+  const Records log = fixture.run({}, 4);
+  const std::string path = segment_path(fixture.directory.path(), 1);
   std::fstream(path).seekp(-3, std::ios::end).write("bad", 3);
-  lab.reach(log[0]);
-  CHECK(lab.fails_with("is damaged or incomplete at record 4"));
+  fixture.reach(log[0]);
+  CHECK(fixture.fails_with("is damaged or incomplete at record 4"));
 }

@@ -8,7 +8,7 @@ using Phase = CommitPoint::Phase;
 namespace {
 
 // A primary whose log ends at record 4, with a standby that follows.
-struct QuorumLab {
+struct QuorumFixture {
   void append() {
     log.append({{{1, 1}, log.end().lsn + 1, 0}, "record"}, now);
     quorum.local(log.end().lsn, log.end().lsn);
@@ -47,41 +47,41 @@ struct QuorumLab {
 }  // namespace
 
 TEST_CASE("a standby is admitted later each time, until one has stayed for ten minutes") {
-  QuorumLab lab;
-  CHECK(lab.pair() == 0ms);
+  QuorumFixture fixture;
+  CHECK(fixture.pair() == 0ms);
   for (const Milliseconds wait : {2'000ms, 4'000ms, 8'000ms}) {
-    lab.lose_and_go_alone();
-    CHECK(lab.pair() == wait);
+    fixture.lose_and_go_alone();
+    CHECK(fixture.pair() == wait);
   }
-  lab.now += 600s;
-  lab.lose_and_go_alone();
-  CHECK(lab.pair() == 0ms);
+  fixture.now += 600s;
+  fixture.lose_and_go_alone();
+  CHECK(fixture.pair() == 0ms);
 }
 
 TEST_CASE("commits need a standby that was lost until the change is confirmed") {
-  QuorumLab lab;
-  lab.pair();
-  lab.append();
-  CHECK(lab.quorum.committed() == 4);
-  CHECK(lab.quorum.waiting_since() == lab.now);
-  CHECK(lab.quorum.lose_standby(lab.now));
-  CHECK_FALSE(lab.quorum.lose_standby(lab.now));
-  CHECK_FALSE(lab.quorum.in_sync());
-  CHECK(lab.quorum.waiting_since().is_never());
-  CHECK(lab.quorum.committed() == 4);
-  CHECK(lab.quorum.wanted_change() == QuorumChange::alone);
-  CHECK_FALSE(lab.quorum.confirm_change(lab.now));
-  CHECK(lab.quorum.committed() == 5);
-  CHECK(lab.quorum.is_settled());
+  QuorumFixture fixture;
+  fixture.pair();
+  fixture.append();
+  CHECK(fixture.quorum.committed() == 4);
+  CHECK(fixture.quorum.waiting_since() == fixture.now);
+  CHECK(fixture.quorum.lose_standby(fixture.now));
+  CHECK_FALSE(fixture.quorum.lose_standby(fixture.now));
+  CHECK_FALSE(fixture.quorum.in_sync());
+  CHECK(fixture.quorum.waiting_since().is_never());
+  CHECK(fixture.quorum.committed() == 4);
+  CHECK(fixture.quorum.wanted_change() == QuorumChange::alone);
+  CHECK_FALSE(fixture.quorum.confirm_change(fixture.now));
+  CHECK(fixture.quorum.committed() == 5);
+  CHECK(fixture.quorum.is_settled());
 }
 
 TEST_CASE("a node whose term is over commits nothing more, and wants no change") {
-  QuorumLab lab;
-  lab.pair();
-  REQUIRE(lab.quorum.lose_standby(lab.now));
-  lab.quorum.supersede();
-  CHECK(lab.quorum.wanted_change() == QuorumChange::none);
-  lab.append();
-  CHECK(lab.quorum.committed() == 4);
-  CHECK_FALSE(lab.quorum.is_settled());
+  QuorumFixture fixture;
+  fixture.pair();
+  REQUIRE(fixture.quorum.lose_standby(fixture.now));
+  fixture.quorum.supersede();
+  CHECK(fixture.quorum.wanted_change() == QuorumChange::none);
+  fixture.append();
+  CHECK(fixture.quorum.committed() == 4);
+  CHECK_FALSE(fixture.quorum.is_settled());
 }

@@ -1,5 +1,5 @@
 // Which records the nodes of a pair flush at once.
-#include "tests/replication/feed_lab.hpp"
+#include "tests/replication/feed_fixture.hpp"
 
 #include <vector>
 
@@ -8,7 +8,7 @@
 namespace tandemq::tests {
 
 TEST_CASE("a pair flushes at once only while an output waits") {
-  FeedLab fixture(feed_config(ReplicationMode::flushed));
+  FeedFixture fixture(feed_config(ReplicationMode::flushed));
   fixture.pair();
   const Lsn end = fixture.log.end().lsn;
   fixture.feed.await({.last = end});
@@ -46,7 +46,7 @@ TEST_CASE("a pair flushes at once only while an output waits") {
 }
 
 TEST_CASE("the wait for a standby's flush begins with its record, however large later ones are") {
-  FeedLab fixture;
+  FeedFixture fixture;
   fixture.pair();
   fixture.pass(1s);
   const Lsn first = fixture.log.end().lsn + 1;

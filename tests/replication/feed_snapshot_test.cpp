@@ -1,4 +1,4 @@
-#include "tests/replication/feed_lab.hpp"
+#include "tests/replication/feed_fixture.hpp"
 
 #include <string>
 #include <utility>
@@ -32,8 +32,8 @@ SnapshotRows rows_of(std::size_t count, std::size_t bytes) {
 }
 
 // Whose log has lost what the standby needs; the snapshot is open, at record 3.
-struct Lab : FeedLab {
-  explicit Lab(const ReplicationConfig& config = feed_config()) : FeedLab(config) {
+struct Fixture : FeedFixture {
+  explicit Fixture(const ReplicationConfig& config = feed_config()) : FeedFixture(config) {
     connect(hello(1), 3);
     begin = begin_of(request(), 3);
     frames();
@@ -56,247 +56,247 @@ struct Lab : FeedLab {
 }  // namespace
 
 TEST_CASE("a snapshot is sent piece by piece, then its end, then nothing") {
-  Lab lab;
-  CHECK(lab.frames<SnapshotBegin>() == std::vector{lab.begin});
-  lab.piece();
-  lab.piece();
-  CHECK(lab.frames<SnapshotRows>().size() == 2);
-  REQUIRE(std::holds_alternative<ReadSnapshot>(lab.request().what));
-  lab.answer(SnapshotEnd{20, 99});
-  CHECK(lab.frames<SnapshotEnd>() == std::vector{SnapshotEnd{20, 99}});
-  CHECK_FALSE(lab.asks());
-  lab.take(20);
-  CHECK_FALSE(lab.asks());
-  lab.append();
-  CHECK(lab.frames<Records>().empty());
+  Fixture fixture;
+  CHECK(fixture.frames<SnapshotBegin>() == std::vector{fixture.begin});
+  fixture.piece();
+  fixture.piece();
+  CHECK(fixture.frames<SnapshotRows>().size() == 2);
+  REQUIRE(std::holds_alternative<ReadSnapshot>(fixture.request().what));
+  fixture.answer(SnapshotEnd{20, 99});
+  CHECK(fixture.frames<SnapshotEnd>() == std::vector{SnapshotEnd{20, 99}});
+  CHECK_FALSE(fixture.asks());
+  fixture.take(20);
+  CHECK_FALSE(fixture.asks());
+  fixture.append();
+  CHECK(fixture.frames<Records>().empty());
 }
 
 TEST_CASE("at most 16 pieces are sent and not taken") {
-  Lab lab;
-  for (int i = 0; i < 16; ++i) lab.piece();
-  CHECK_FALSE(lab.asks());
-  lab.pass(500ms);
-  CHECK_FALSE(lab.asks());
-  lab.take(9);  // Not all of the first piece.
-  CHECK_FALSE(lab.asks());
-  lab.take(30);
-  for (int i = 0; i < 3; ++i) lab.piece();
-  CHECK_FALSE(lab.asks());
+  Fixture fixture;
+  for (int i = 0; i < 16; ++i) fixture.piece();
+  CHECK_FALSE(fixture.asks());
+  fixture.pass(500ms);
+  CHECK_FALSE(fixture.asks());
+  fixture.take(9);  // Not all of the first piece.
+  CHECK_FALSE(fixture.asks());
+  fixture.take(30);
+  for (int i = 0; i < 3; ++i) fixture.piece();
+  CHECK_FALSE(fixture.asks());
 }
 
 TEST_CASE("a snapshot takes no more of the link than full_sync_bytes_per_s") {
   ReplicationConfig config = feed_config();
   config.full_sync_bytes_per_s = 100'000;
-  Lab lab(config);
-  lab.piece(1, 50'000);
-  CHECK_FALSE(lab.asks());
-  lab.take(1);
-  CHECK_FALSE(lab.asks());
-  lab.pass(499ms);
-  CHECK_FALSE(lab.asks());
-  lab.pass(2ms);
-  lab.piece(1, 10'000);
-  lab.take(2);
-  lab.pass(99ms);
-  CHECK_FALSE(lab.asks());
-  lab.pass(2ms);
-  CHECK(lab.asks());
+  Fixture fixture(config);
+  fixture.piece(1, 50'000);
+  CHECK_FALSE(fixture.asks());
+  fixture.take(1);
+  CHECK_FALSE(fixture.asks());
+  fixture.pass(499ms);
+  CHECK_FALSE(fixture.asks());
+  fixture.pass(2ms);
+  fixture.piece(1, 10'000);
+  fixture.take(2);
+  fixture.pass(99ms);
+  CHECK_FALSE(fixture.asks());
+  fixture.pass(2ms);
+  CHECK(fixture.asks());
 }
 
 TEST_CASE("nothing is sent from the log while a snapshot is under way") {
-  Lab lab;
-  lab.frames();
-  lab.append();
-  lab.append();
-  CHECK(lab.frames<Records>().empty());
-  CHECK(lab.feed.committed() == 6);  // It is not needed.
-  lab.acknowledge(1);
-  CHECK(lab.wanted_change() == QuorumChange::none);
+  Fixture fixture;
+  fixture.frames();
+  fixture.append();
+  fixture.append();
+  CHECK(fixture.frames<Records>().empty());
+  CHECK(fixture.feed.committed() == 6);  // It is not needed.
+  fixture.acknowledge(1);
+  CHECK(fixture.wanted_change() == QuorumChange::none);
 }
 
 TEST_CASE("the log behind a snapshot is kept for the node that has taken it") {
-  Lab lab;
-  CHECK(lab.feed.needed_from() == 4);
-  (void)lab.request();
-  lab.answer(SnapshotEnd{0, 1});
-  lab.feed.disconnected(lab.now);  // To install it.
-  CHECK(lab.feed.needed_from() == 4);
+  Fixture fixture;
+  CHECK(fixture.feed.needed_from() == 4);
+  (void)fixture.request();
+  fixture.answer(SnapshotEnd{0, 1});
+  fixture.feed.disconnected(fixture.now);  // To install it.
+  CHECK(fixture.feed.needed_from() == 4);
   SUBCASE("who comes back behind it is streamed to, and the snapshot is let go") {
-    lab.connect(lab.hello(3));
-    CHECK(lab.welcome().method == Welcome::Method::stream);
-    CHECK(std::holds_alternative<DropSnapshot>(lab.request().what));
-    lab.feed.disconnected(lab.now);
-    CHECK(lab.feed.needed_from() == UINT64_MAX);
+    fixture.connect(fixture.hello(3));
+    CHECK(fixture.welcome().method == Welcome::Method::stream);
+    CHECK(std::holds_alternative<DropSnapshot>(fixture.request().what));
+    fixture.feed.disconnected(fixture.now);
+    CHECK(fixture.feed.needed_from() == UINT64_MAX);
   }
   SUBCASE("ten minutes") {
-    lab.pass(599'999ms);
-    CHECK(lab.feed.needed_from() == 4);
-    lab.pass(1ms);
-    CHECK(lab.feed.needed_from() == UINT64_MAX);
-    CHECK(lab.feed.next_due().is_never());
+    fixture.pass(599'999ms);
+    CHECK(fixture.feed.needed_from() == 4);
+    fixture.pass(1ms);
+    CHECK(fixture.feed.needed_from() == UINT64_MAX);
+    CHECK(fixture.feed.next_due().is_never());
   }
 }
 
 TEST_CASE("a snapshot and the log behind it may weigh more than the log alone") {
-  FeedLab lab(feed_config());
-  CHECK(lab.feed.log_allowance() == 0);
-  lab.connect(lab.hello(1), 3);
-  CHECK(lab.feed.log_allowance() == UINT64_MAX);  // What it weighs is not known.
-  lab.answer(begin_of(lab.request(), 3));
-  CHECK(lab.feed.log_allowance() == 100'000);
-  (void)lab.request();
-  lab.answer(SnapshotEnd{0, 1});
-  lab.feed.disconnected(lab.now);
-  CHECK(lab.feed.log_allowance() == 100'000);
+  FeedFixture fixture(feed_config());
+  CHECK(fixture.feed.log_allowance() == 0);
+  fixture.connect(fixture.hello(1), 3);
+  CHECK(fixture.feed.log_allowance() == UINT64_MAX);  // What it weighs is not known.
+  fixture.answer(begin_of(fixture.request(), 3));
+  CHECK(fixture.feed.log_allowance() == 100'000);
+  (void)fixture.request();
+  fixture.answer(SnapshotEnd{0, 1});
+  fixture.feed.disconnected(fixture.now);
+  CHECK(fixture.feed.log_allowance() == 100'000);
   SUBCASE("until the standby has what was written since") {
-    lab.connect(lab.hello(3));
-    CHECK(lab.feed.status(lab.now).phase == Feed::Phase::streaming);
-    CHECK(lab.feed.log_allowance() == 0);
+    fixture.connect(fixture.hello(3));
+    CHECK(fixture.feed.status(fixture.now).phase == Feed::Phase::streaming);
+    CHECK(fixture.feed.log_allowance() == 0);
   }
   SUBCASE("until it has been away for ten minutes") {
-    lab.pass(600'000ms);
-    CHECK(lab.feed.log_allowance() == 0);
+    fixture.pass(600'000ms);
+    CHECK(fixture.feed.log_allowance() == 0);
   }
 }
 
 TEST_CASE("a snapshot goes on behind what the standby has of it") {
-  Lab lab;
-  lab.piece();
-  lab.piece();
-  lab.feed.disconnected(lab.now);
-  (void)lab.feed.take_requests();
-  Hello hello = lab.hello(1);
-  hello.snapshot = SnapshotProgress{lab.begin.snapshot, Table::sessions, "key9", 10};
-  lab.connect(hello, 3);
-  const FeedRequest request = lab.request();
+  Fixture fixture;
+  fixture.piece();
+  fixture.piece();
+  fixture.feed.disconnected(fixture.now);
+  (void)fixture.feed.take_requests();
+  Hello hello = fixture.hello(1);
+  hello.snapshot = SnapshotProgress{fixture.begin.snapshot, Table::sessions, "key9", 10};
+  fixture.connect(hello, 3);
+  const FeedRequest request = fixture.request();
   const auto& open = std::get<OpenSnapshot>(request.what);
-  CHECK(open.snapshot == lab.begin.snapshot);
+  CHECK(open.snapshot == fixture.begin.snapshot);
   CHECK(open.progress == hello.snapshot);
-  lab.answer(begin_of(request, 3, true));
-  CHECK(lab.feed.status(lab.now).snapshot_rows == 10);
-  lab.piece();
-  CHECK(lab.feed.status(lab.now).snapshot_rows == 20);
-  lab.take(20);
-  CHECK(lab.frames<SnapshotRows>().size() == 1);
+  fixture.answer(begin_of(request, 3, true));
+  CHECK(fixture.feed.status(fixture.now).snapshot_rows == 10);
+  fixture.piece();
+  CHECK(fixture.feed.status(fixture.now).snapshot_rows == 20);
+  fixture.take(20);
+  CHECK(fixture.frames<SnapshotRows>().size() == 1);
 }
 
 TEST_CASE("a snapshot begins anew, under another number, when it cannot go on") {
-  Lab lab;
-  lab.piece();
-  lab.feed.disconnected(lab.now);
-  (void)lab.feed.take_requests();
-  Hello hello = lab.hello(1);
+  Fixture fixture;
+  fixture.piece();
+  fixture.feed.disconnected(fixture.now);
+  (void)fixture.feed.take_requests();
+  Hello hello = fixture.hello(1);
   SUBCASE("the standby has nothing of it") {}
   SUBCASE("the standby has something of another one") {
-    hello.snapshot = SnapshotProgress{lab.begin.snapshot + 77, Table::sessions, "key9", 10};
+    hello.snapshot = SnapshotProgress{fixture.begin.snapshot + 77, Table::sessions, "key9", 10};
   }
   SUBCASE("the snapshot was let go") {
-    hello.snapshot = SnapshotProgress{lab.begin.snapshot, Table::sessions, "key9", 10};
-    lab.pass(60'000ms);
-    REQUIRE(std::holds_alternative<DropSnapshot>(lab.request().what));
+    hello.snapshot = SnapshotProgress{fixture.begin.snapshot, Table::sessions, "key9", 10};
+    fixture.pass(60'000ms);
+    REQUIRE(std::holds_alternative<DropSnapshot>(fixture.request().what));
   }
-  lab.connect(hello, 3);
-  const FeedRequest request = lab.request();
+  fixture.connect(hello, 3);
+  const FeedRequest request = fixture.request();
   const auto& open = std::get<OpenSnapshot>(request.what);
-  CHECK(open.snapshot != lab.begin.snapshot);
+  CHECK(open.snapshot != fixture.begin.snapshot);
   CHECK_FALSE(open.progress.has_value());
 }
 
 TEST_CASE("a snapshot is let go a minute after the standby was lost, not earlier") {
-  Lab lab;
-  lab.feed.disconnected(lab.now);
-  (void)lab.feed.take_requests();
-  lab.pass(59'999ms);
-  CHECK_FALSE(lab.asks());
-  CHECK(lab.feed.needed_from() == 4);
-  lab.pass(1ms);
-  CHECK(std::holds_alternative<DropSnapshot>(lab.request().what));
-  CHECK(lab.feed.needed_from() == UINT64_MAX);
-  CHECK(lab.feed.next_due().is_never());
+  Fixture fixture;
+  fixture.feed.disconnected(fixture.now);
+  (void)fixture.feed.take_requests();
+  fixture.pass(59'999ms);
+  CHECK_FALSE(fixture.asks());
+  CHECK(fixture.feed.needed_from() == 4);
+  fixture.pass(1ms);
+  CHECK(std::holds_alternative<DropSnapshot>(fixture.request().what));
+  CHECK(fixture.feed.needed_from() == UINT64_MAX);
+  CHECK(fixture.feed.next_due().is_never());
 }
 
 TEST_CASE("a snapshot whose opening nobody heard of any more is let go too") {
-  FeedLab lab;
-  lab.connect(lab.hello(1), 3);
-  const FeedRequest request = lab.request();
-  lab.feed.disconnected(lab.now);
-  lab.answer(begin_of(request, 3));
-  CHECK(lab.frames<SnapshotBegin>().empty());
-  lab.pass(60'000ms);
-  CHECK(std::holds_alternative<DropSnapshot>(lab.request().what));
+  FeedFixture fixture;
+  fixture.connect(fixture.hello(1), 3);
+  const FeedRequest request = fixture.request();
+  fixture.feed.disconnected(fixture.now);
+  fixture.answer(begin_of(request, 3));
+  CHECK(fixture.frames<SnapshotBegin>().empty());
+  fixture.pass(60'000ms);
+  CHECK(std::holds_alternative<DropSnapshot>(fixture.request().what));
 }
 
 TEST_CASE("a snapshot is let go though the link is lost before the shell has looked") {
-  Lab lab;
-  lab.feed.disconnected(lab.now);
-  (void)lab.feed.take_requests();
-  lab.connect(lab.hello(3), 3);
-  lab.feed.disconnected(lab.now);
-  CHECK(std::holds_alternative<DropSnapshot>(lab.request().what));
+  Fixture fixture;
+  fixture.feed.disconnected(fixture.now);
+  (void)fixture.feed.take_requests();
+  fixture.connect(fixture.hello(3), 3);
+  fixture.feed.disconnected(fixture.now);
+  CHECK(std::holds_alternative<DropSnapshot>(fixture.request().what));
 }
 
 TEST_CASE("a snapshot that cannot be read ends the link, and somebody is told") {
-  Lab lab;
-  (void)lab.request();
-  lab.answer(ReadFailed{"a bad block"});
-  const auto why = lab.feed.take_hang_up();
+  Fixture fixture;
+  (void)fixture.request();
+  fixture.answer(ReadFailed{"a bad block"});
+  const auto why = fixture.feed.take_hang_up();
   REQUIRE(why.has_value());
   CHECK(why->find("a bad block") != std::string::npos);
-  CHECK(lab.feed.take_alarms().size() == 1);
-  CHECK(lab.feed.status(lab.now).phase == Phase::absent);
+  CHECK(fixture.feed.take_alarms().size() == 1);
+  CHECK(fixture.feed.status(fixture.now).phase == Phase::absent);
 }
 
 TEST_CASE("pieces of a snapshot for an earlier link are ignored") {
-  Lab lab;
-  REQUIRE(std::holds_alternative<ReadSnapshot>(lab.request().what));
-  const std::uint64_t old = lab.link;
-  lab.connect(lab.hello(1), 3);
-  (void)lab.request();
-  lab.frames();
-  lab.feed.on_response({old, rows_of(10, 100)}, lab.now);
-  CHECK(lab.frames<SnapshotRows>().empty());
-  CHECK_FALSE(lab.asks());
+  Fixture fixture;
+  REQUIRE(std::holds_alternative<ReadSnapshot>(fixture.request().what));
+  const std::uint64_t old = fixture.link;
+  fixture.connect(fixture.hello(1), 3);
+  (void)fixture.request();
+  fixture.frames();
+  fixture.feed.on_response({old, rows_of(10, 100)}, fixture.now);
+  CHECK(fixture.frames<SnapshotRows>().empty());
+  CHECK_FALSE(fixture.asks());
 }
 
 TEST_CASE("a standby that takes a snapshot and answers pings is not lost, a silent one is") {
-  Lab lab;
+  Fixture fixture;
   for (int i = 0; i < 10; ++i) {
-    lab.pass(500ms);
-    CHECK(lab.frames<Ping>().size() == 1);
-    lab.acknowledge(1);
+    fixture.pass(500ms);
+    CHECK(fixture.frames<Ping>().size() == 1);
+    fixture.acknowledge(1);
   }
-  CHECK_FALSE(lab.feed.take_hang_up().has_value());
-  lab.pass(2'000ms);
-  CHECK(lab.feed.take_hang_up().has_value());
+  CHECK_FALSE(fixture.feed.take_hang_up().has_value());
+  fixture.pass(2'000ms);
+  CHECK(fixture.feed.take_hang_up().has_value());
 }
 
 TEST_CASE("what the status says of a snapshot") {
-  Lab lab;
-  lab.piece(10, 1'000);
-  lab.pass(700ms);
-  const Feed::Status status = lab.feed.status(lab.now);
+  Fixture fixture;
+  fixture.piece(10, 1'000);
+  fixture.pass(700ms);
+  const Feed::Status status = fixture.feed.status(fixture.now);
   CHECK(status.phase == Phase::snapshot);
-  CHECK(status.snapshot == lab.begin);
+  CHECK(status.snapshot == fixture.begin);
   CHECK(status.snapshot_rows == 10);
   CHECK(status.snapshot_time == 700ms);
   CHECK(status.lag_records == 4);
 }
 
 TEST_CASE("a snapshot waits until the committed records are on the primary's own disk") {
-  FeedLab lab;
-  lab.pair();
-  const Lsn synced = lab.log.end().lsn;
-  lab.feed.append(lab.log.add_idle(10), lab.now);
-  lab.feed.local(synced + 1, synced);
-  lab.acknowledge();
-  REQUIRE(lab.feed.committed() == synced + 1);
-  Hello damaged = lab.hello(synced + 1);
+  FeedFixture fixture;
+  fixture.pair();
+  const Lsn synced = fixture.log.end().lsn;
+  fixture.feed.append(fixture.log.add_idle(10), fixture.now);
+  fixture.feed.local(synced + 1, synced);
+  fixture.acknowledge();
+  REQUIRE(fixture.feed.committed() == synced + 1);
+  Hello damaged = fixture.hello(synced + 1);
   damaged.wants_snapshot = true;
-  lab.connect(damaged);
-  lab.answer(begin_of(lab.request(), 3));
-  lab.feed.tick(lab.now);
-  CHECK(lab.feed.take_requests().empty());
-  lab.feed.local(synced + 1, synced + 1);
-  lab.feed.tick(lab.now);
-  CHECK(std::holds_alternative<ReadSnapshot>(lab.request().what));
+  fixture.connect(damaged);
+  fixture.answer(begin_of(fixture.request(), 3));
+  fixture.feed.tick(fixture.now);
+  CHECK(fixture.feed.take_requests().empty());
+  fixture.feed.local(synced + 1, synced + 1);
+  fixture.feed.tick(fixture.now);
+  CHECK(std::holds_alternative<ReadSnapshot>(fixture.request().what));
 }

@@ -18,8 +18,8 @@ using namespace tandemq::tests;
 namespace {
 
 // A store with ten records and what is in them in its tables.
-struct Lab {
-  Lab() {
+struct Fixture {
+  Fixture() {
     log.begin_term({1, 1});
     std::vector<Mutation> many;
     for (std::uint32_t i = 1; i <= 50; ++i)
@@ -72,36 +72,36 @@ SnapshotProgress progress_of(std::uint64_t snapshot, const std::vector<SnapshotR
 }  // namespace
 
 TEST_CASE("a piece of the log begins where it was asked for and is about as large as asked") {
-  Lab lab;
-  const LogPiece all = lab.read_log(4, 1'000'000);
+  Fixture fixture;
+  const LogPiece all = fixture.read_log(4, 1'000'000);
   CHECK(all.from == 4);
-  CHECK(all.records == lab.log.bytes(4, 10));
-  CHECK(lab.read_log(4, 1).records == lab.log.bytes(4, 4));
-  const std::uint64_t two = lab.log.records[3].bytes.size() + 1;
-  CHECK(lab.read_log(4, two).records == lab.log.bytes(4, 5));
-  CHECK(lab.read_log(10, 1'000).records == lab.log.bytes(10, 10));
+  CHECK(all.records == fixture.log.bytes(4, 10));
+  CHECK(fixture.read_log(4, 1).records == fixture.log.bytes(4, 4));
+  const std::uint64_t two = fixture.log.records[3].bytes.size() + 1;
+  CHECK(fixture.read_log(4, two).records == fixture.log.bytes(4, 5));
+  CHECK(fixture.read_log(10, 1'000).records == fixture.log.bytes(10, 10));
 }
 
 TEST_CASE("a piece has no records where the log holds none") {
-  Lab lab;
-  CHECK(lab.read_log(11, 1'000).records.empty());
-  lab.store.trim(5);
-  CHECK(lab.read_log(4, 1'000).records.empty());
-  CHECK(lab.read_log(5, 1).records == lab.log.bytes(5, 5));
+  Fixture fixture;
+  CHECK(fixture.read_log(11, 1'000).records.empty());
+  fixture.store.trim(5);
+  CHECK(fixture.read_log(4, 1'000).records.empty());
+  CHECK(fixture.read_log(5, 1).records == fixture.log.bytes(5, 5));
 }
 
 TEST_CASE("a snapshot is the tables as they stood when it was opened") {
-  Lab lab;
-  const SnapshotBegin begin = lab.open(3);
+  Fixture fixture;
+  const SnapshotBegin begin = fixture.open(3);
   CHECK(begin.snapshot == 3);
-  CHECK(begin.at == lab.log.end());
+  CHECK(begin.at == fixture.log.end());
   CHECK_FALSE(begin.resumed);
-  lab.log.add({opened(static_cast<SessionId>(60), "late")});
-  lab.write_tables();
+  fixture.log.add({opened(static_cast<SessionId>(60), "late")});
+  fixture.write_tables();
   MemoryStore copy;
   SnapshotTarget target(copy, begin);
-  for (const SnapshotRows& piece : lab.pieces(1'000)) CHECK(target.write(piece).has_value());
-  const auto end = std::get<SnapshotEnd>(lab.read(ReadSnapshot{500}));
+  for (const SnapshotRows& piece : fixture.pieces(1'000)) CHECK(target.write(piece).has_value());
+  const auto end = std::get<SnapshotEnd>(fixture.read(ReadSnapshot{500}));
   CHECK(target.finish(end).has_value());
   std::size_t sessions = 0;
   REQUIRE(copy.read_table(Table::sessions, [&](ByteView, ByteView) { return ++sessions > 0; })
@@ -110,24 +110,24 @@ TEST_CASE("a snapshot is the tables as they stood when it was opened") {
 }
 
 TEST_CASE("a snapshot goes on behind what was taken of it") {
-  Lab lab;
-  const SnapshotBegin begin = lab.open(3);
-  auto taken = lab.pieces(2);
-  (void)lab.pieces(3);  // On their way when the link was lost.
-  const SnapshotBegin again = lab.open(3, progress_of(3, taken));
+  Fixture fixture;
+  const SnapshotBegin begin = fixture.open(3);
+  auto taken = fixture.pieces(2);
+  (void)fixture.pieces(3);  // On their way when the link was lost.
+  const SnapshotBegin again = fixture.open(3, progress_of(3, taken));
   CHECK(again.resumed);
   CHECK(again.at == begin.at);
   MemoryStore copy;
   SnapshotTarget target(copy, begin);
   for (const SnapshotRows& piece : taken) REQUIRE(target.write(piece).has_value());
-  for (const SnapshotRows& piece : lab.pieces(1'000)) CHECK(target.write(piece).has_value());
-  CHECK(target.finish(std::get<SnapshotEnd>(lab.read(ReadSnapshot{500}))).has_value());
+  for (const SnapshotRows& piece : fixture.pieces(1'000)) CHECK(target.write(piece).has_value());
+  CHECK(target.finish(std::get<SnapshotEnd>(fixture.read(ReadSnapshot{500}))).has_value());
 }
 
 TEST_CASE("a snapshot begins anew when what was taken is not of it") {
-  Lab lab;
-  (void)lab.open(3);
-  SnapshotProgress progress = progress_of(3, lab.pieces(2));
+  Fixture fixture;
+  (void)fixture.open(3);
+  SnapshotProgress progress = progress_of(3, fixture.pieces(2));
   SUBCASE("another number") {
     progress.snapshot = 2;
   }
@@ -135,22 +135,22 @@ TEST_CASE("a snapshot begins anew when what was taken is not of it") {
     ++progress.rows;
   }
   SUBCASE("the snapshot was let go") {
-    CHECK_FALSE(lab.source.read({7, DropSnapshot{}}).has_value());
+    CHECK_FALSE(fixture.source.read({7, DropSnapshot{}}).has_value());
   }
   SUBCASE("another one was opened") {
-    (void)lab.open(4);
+    (void)fixture.open(4);
   }
-  const SnapshotBegin begin = lab.open(5, progress);
+  const SnapshotBegin begin = fixture.open(5, progress);
   CHECK(begin.snapshot == 5);
   CHECK_FALSE(begin.resumed);
 }
 
 TEST_CASE("without a snapshot there is nothing to read of it") {
-  Lab lab;
-  CHECK(std::holds_alternative<ReadFailed>(lab.read(ReadSnapshot{500})));
-  (void)lab.open(3);
-  CHECK_FALSE(lab.source.read({7, DropSnapshot{}}).has_value());
-  CHECK(std::holds_alternative<ReadFailed>(lab.read(ReadSnapshot{500})));
+  Fixture fixture;
+  CHECK(std::holds_alternative<ReadFailed>(fixture.read(ReadSnapshot{500})));
+  (void)fixture.open(3);
+  CHECK_FALSE(fixture.source.read({7, DropSnapshot{}}).has_value());
+  CHECK(std::holds_alternative<ReadFailed>(fixture.read(ReadSnapshot{500})));
 }
 
 TEST_CASE("a store whose tables were never written has no snapshot") {

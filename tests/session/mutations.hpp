@@ -22,9 +22,9 @@ Queued queued(SessionId session, std::uint64_t message, std::uint64_t sequence,
               std::uint16_t packet_id = 0);
 WillSet will_of(std::string client_id);
 
-class Luck {
+class SeededRandom {
  public:
-  explicit Luck(std::uint32_t seed) : engine_(seed) {}
+  explicit SeededRandom(std::uint32_t seed) : engine_(seed) {}
   std::uint32_t below(std::uint32_t n) { return static_cast<std::uint32_t>(engine_() % n); }
   bool once_in(std::uint32_t n) { return below(n) == 0; }
 
@@ -37,10 +37,10 @@ class RandomSteps {
  public:
   // `volatile_too`: with sessions that end with their connection, which are not in the log.
   explicit RandomSteps(std::uint32_t seed, bool volatile_too = true)
-      : luck_(seed), volatile_too_(volatile_too) {}
+      : random_(seed), volatile_too_(volatile_too) {}
   // Returns the mutations of one random step on `state`, to be applied in order.
   std::vector<Mutation> next(const State& state);
-  Luck& luck() { return luck_; }
+  SeededRandom& random() { return random_; }
 
  private:
   std::vector<Mutation> of_session(const State& state, const Session& session);
@@ -49,11 +49,11 @@ class RandomSteps {
   std::vector<Mutation> of_will(const State& state);
   Mutation of_site(const State& state);
   std::vector<Mutation> message(const State& state);
-  std::string topic() { return "t/" + std::to_string(luck_.below(5)); }
-  bool persistent() { return !volatile_too_ || !luck_.once_in(3); }
-  std::string client_id() { return "c" + std::to_string(luck_.below(6)); }
+  std::string topic() { return "t/" + std::to_string(random_.below(5)); }
+  bool persistent() { return !volatile_too_ || !random_.once_in(3); }
+  std::string client_id() { return "c" + std::to_string(random_.below(6)); }
 
-  Luck luck_;
+  SeededRandom random_;
   bool volatile_too_;
   std::int64_t now_ms_ = 1'000;
 };

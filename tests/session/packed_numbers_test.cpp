@@ -40,11 +40,11 @@ TEST_CASE("packed numbers behave like a vector, whatever their size") {
     std::vector<PackedNumbers<2>::Entry> model;
     for (int step = 0; step < 60; ++step) {
       const std::size_t i = model.empty() ? 0 : random() % model.size();
-      const std::uint64_t dice = model.empty() ? 3 : random() % 4;
-      if (dice == 0) {
+      const std::uint64_t choice = model.empty() ? 3 : random() % 4;
+      if (choice == 0) {
         numbers.erase(i);
         model.erase(model.begin() + static_cast<std::ptrdiff_t>(i));
-      } else if (dice == 1) {
+      } else if (choice == 1) {
         model[i][i % 2] = any();
         numbers.set(i, i % 2, model[i][i % 2]);
       } else {

@@ -41,23 +41,23 @@ bool is_same(const Delivery& delivery, const Expected& expected) {
 
 class LongQueues {
  public:
-  explicit LongQueues(std::uint32_t seed) : luck_(seed) {
+  explicit LongQueues(std::uint32_t seed) : random_(seed) {
     for (std::uint32_t slot = 1; slot <= kSessions; ++slot) open(SessionId{slot});
   }
 
   void step() {
-    const auto id = SessionId{1 + luck_.below(kSessions)};
-    const std::uint32_t dice = luck_.below(40);
-    const std::uint32_t count = 1 + luck_.below(luck_.once_in(3) ? 600 : 20);
-    if (dice < 12) return publish(count);
-    if (dice < 17) return send(id, count / 2);
-    if (dice < 22) return discard(id, count);
-    if (dice < 24) return hand_over(id, count);
-    if (dice < 26) return expire(id);
-    if (dice < 29) return read_back(id);
-    if (dice < 36) return write_tables();
-    if (dice < 38) return restart();
-    if (dice == 38) return apply(TermStart{{++term_, 1}, term_});  // Message ids jump.
+    const auto id = SessionId{1 + random_.below(kSessions)};
+    const std::uint32_t choice = random_.below(40);
+    const std::uint32_t count = 1 + random_.below(random_.once_in(3) ? 600 : 20);
+    if (choice < 12) return publish(count);
+    if (choice < 17) return send(id, count / 2);
+    if (choice < 22) return discard(id, count);
+    if (choice < 24) return hand_over(id, count);
+    if (choice < 26) return expire(id);
+    if (choice < 29) return read_back(id);
+    if (choice < 36) return write_tables();
+    if (choice < 38) return restart();
+    if (choice == 38) return apply(TermStart{{++term_, 1}, term_});  // Message ids jump.
     apply(SessionEnded{id});
     open(id);
   }
@@ -108,39 +108,39 @@ class LongQueues {
 
   void open(SessionId id) {
     apply(tests::opened(id, "c" + std::to_string(index(id))));
-    if (!luck_.once_in(4)) apply(SessionSuspended{id, 60, Instant{1}});
+    if (!random_.once_in(4)) apply(SessionSuspended{id, 60, Instant{1}});
     model_[id].clear();
   }
 
   void enqueue(SessionId id, const MessageRef& message, bool varied) {
-    const std::uint64_t gap = varied && luck_.once_in(30) ? luck_.below(700) : 0;
+    const std::uint64_t gap = varied && random_.once_in(30) ? random_.below(700) : 0;
     Queued queued =
         tests::queued(id, number(message->id), state_.session(id)->outgoing.next_sequence() + gap);
     if (varied) {
-      queued.qos = static_cast<mqtt::QoS>(luck_.below(3));
-      queued.retain = luck_.once_in(5);
-      queued.share = luck_.once_in(5) ? UINT64_MAX - luck_.below(2) : 0;
-      if (luck_.once_in(4)) queued.subscription_ids = {1 + luck_.below(3), 7};
+      queued.qos = static_cast<mqtt::QoS>(random_.below(3));
+      queued.retain = random_.once_in(5);
+      queued.share = random_.once_in(5) ? UINT64_MAX - random_.below(2) : 0;
+      if (random_.once_in(4)) queued.subscription_ids = {1 + random_.below(3), 7};
     }
     apply(queued);
     model_[id].push_back({queued, message});
   }
 
   void publish(std::uint32_t count) {
-    const bool varied = luck_.once_in(2);
+    const bool varied = random_.once_in(2);
     for (; count > 0; --count) {
       Message message;
       message.id = state_.next_message_id();
       message.topic = "t";
       message.payload = std::to_string(number(message.id));
-      if (varied) message.payload.resize(luck_.below(400), 'p');
-      if (varied && luck_.once_in(3)) message.expires_at = Instant{1 + luck_.below(1'000)};
+      if (varied) message.payload.resize(random_.below(400), 'p');
+      if (varied && random_.once_in(3)) message.expires_at = Instant{1 + random_.below(1'000)};
       const auto body = std::make_shared<const Message>(std::move(message));
       apply(MessageStored{body});
-      const std::uint32_t receivers = 1 + luck_.below((1U << kSessions) - 1);
+      const std::uint32_t receivers = 1 + random_.below((1U << kSessions) - 1);
       for (std::uint32_t slot = 0; slot < kSessions; ++slot)
         if (((receivers >> slot) & 1U) != 0) enqueue(SessionId{slot + 1}, body, varied);
-      if (luck_.once_in(200)) apply(RetainedSet{body->id});
+      if (random_.once_in(200)) apply(RetainedSet{body->id});
     }
   }
 
@@ -157,7 +157,7 @@ class LongQueues {
       apply(Sent{id, queued.packet_id});
       if (queued.packet_id == 0) erase(id, next);
       if (outgoing.inflight_count() < 5) continue;
-      const std::size_t i = luck_.below(5);
+      const std::size_t i = random_.below(5);
       apply(Acknowledged{id, model_[id][i].queued.packet_id});
       erase(id, i);
     }
@@ -167,10 +167,10 @@ class LongQueues {
   void discard(SessionId id, std::uint32_t count) {
     const auto& model = model_[id];
     std::size_t i =
-        luck_.once_in(3) ? 0 : luck_.below(static_cast<std::uint32_t>(model.size() + 1));
-    const bool some_stay = luck_.once_in(2);
+        random_.once_in(3) ? 0 : random_.below(static_cast<std::uint32_t>(model.size() + 1));
+    const bool some_stay = random_.once_in(2);
     for (; count > 0 && !model.empty(); --count) {
-      i = std::min(i + (some_stay && luck_.once_in(6) ? 1 : 0), model.size() - 1);
+      i = std::min(i + (some_stay && random_.once_in(6) ? 1 : 0), model.size() - 1);
       apply(Discarded{id, model[i].queued.sequence});
       erase(id, i);
     }
@@ -180,13 +180,13 @@ class LongQueues {
   void hand_over(SessionId id, std::uint32_t count) {
     const auto& model = model_[id];
     for (count /= 4; count > 0 && !model.empty(); --count) {
-      const std::size_t i = luck_.below(static_cast<std::uint32_t>(model.size()));
+      const std::size_t i = random_.below(static_cast<std::uint32_t>(model.size()));
       enqueue(SessionId{index(id) % kSessions + 1}, model[i].message, true);
     }
   }
 
   void expire(SessionId id) {
-    now_ += Milliseconds(luck_.below(300));
+    now_ += Milliseconds(random_.below(300));
     const Outgoing& outgoing = state_.session(id)->outgoing;
     while (outgoing.may_hold_expired(now_))
       for (const std::uint64_t sequence : state_.find_expired(id, now_, 128))
@@ -206,11 +206,11 @@ class LongQueues {
     for (const MessageRef& body : read.bodies) state_.restore_body(body);
   }
 
-  std::uint64_t any_budget() { return luck_.once_in(2) ? 0 : luck_.below(100'000); }
+  std::uint64_t any_budget() { return random_.once_in(2) ? 0 : random_.below(100'000); }
 
   void write_tables(bool goes_on = true) {
     store_.write_tables(state_.collect_changes({{1, 1}, ++lsn_, 1}));
-    if (goes_on && state_.session(kAnn) != nullptr) discard(kAnn, luck_.below(10));
+    if (goes_on && state_.session(kAnn) != nullptr) discard(kAnn, random_.below(10));
     state_.tables_written();
     state_.keep_bodies_within(any_budget());
   }
@@ -224,7 +224,7 @@ class LongQueues {
     state_ = std::move(again);
   }
 
-  tests::Luck luck_;
+  tests::SeededRandom random_;
   State state_;
   State plain_;
   MemoryStore store_;

@@ -15,13 +15,13 @@ TEST_CASE("the deepest of many queues is known after each change") {
   QueueDepths depths;
   for (int i = 0; i < 100'000; ++i) {
     std::size_t& queue = queues[random() % queues.size()];
-    const auto dice = random() % 100;
-    if (dice == 0) {
+    const auto choice = random() % 100;
+    if (choice == 0) {
       depths.end(queue);
       queue = 0;
-    } else if (dice < 50 && queue > 0) {
+    } else if (choice < 50 && queue > 0) {
       depths.shrink(--queue);
-    } else if (dice == 99) {
+    } else if (choice == 99) {
       depths.grow(queue += 64, 64);
     } else {
       depths.grow(++queue);

@@ -462,16 +462,16 @@ TEST_CASE("whatever happens between the rounds, the tables lead back to the Stat
     RandomSteps steps(seed);
     for (int i = 0; i < 400; ++i) {
       books.apply(steps.next(books.state));
-      if (steps.luck().once_in(100)) {
+      if (steps.random().once_in(100)) {
         const std::uint64_t id = number(books.state.next_message_id());
         const Session* someone = books.state.find_session("c1");
         if (someone != nullptr && someone->persistent)
           books.apply(queue_of(someone->id, id, id + 260, someone->outgoing.next_sequence()));
       }
-      if (steps.luck().once_in(4)) books.state.keep_bodies_within(steps.luck().below(3'000));
-      if (!steps.luck().once_in(25)) continue;
+      if (steps.random().once_in(4)) books.state.keep_bodies_within(steps.random().below(3'000));
+      if (!steps.random().once_in(25)) continue;
       const TableChanges changes = books.collect();
-      for (std::uint32_t n = steps.luck().below(3); n > 0; --n)
+      for (std::uint32_t n = steps.random().below(3); n > 0; --n)
         books.apply(steps.next(books.state));
       books.write(changes);
       const auto broken = books.state.check();

@@ -11,10 +11,10 @@
 using namespace tandemq;
 using tests::kAnn;
 using tests::kBob;
-using tests::Luck;
 using tests::opened;
 using tests::queued;
 using tests::RandomSteps;
+using tests::SeededRandom;
 using tests::stored;
 using tests::will_of;
 
@@ -189,9 +189,9 @@ TEST_CASE("in a log with gaps, each mutation that passes validation can be appli
     State whole;
     State behind;
     RandomSteps steps(seed, false);
-    Luck luck(seed + 1'000);
+    SeededRandom random(seed + 1'000);
     for (int i = 0; i < 300; ++i) {
-      const bool hole = luck.once_in(20);
+      const bool hole = random.once_in(20);
       for (const Mutation& mutation : steps.next(whole)) {
         whole.apply(mutation);
         if (hole) continue;

@@ -153,8 +153,8 @@ class Model {
     if (version) {
       node.copies.note_committed(*edits, *version);
       const bool is_reported = reviewed.at(0).state == LocalCopy::State::outdated;
-      const ConfigHistory& judge = edits->empty() ? node.log : primary().log;
-      if (*judge.content("acl") != *node.file && !is_reported) FAIL("an edit was ignored");
+      const ConfigHistory& reference = edits->empty() ? node.log : primary().log;
+      if (*reference.content("acl") != *node.file && !is_reported) FAIL("an edit was ignored");
     } else {
       ++totals_.refusals;
     }

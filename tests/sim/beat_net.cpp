@@ -11,10 +11,10 @@ constexpr std::uint32_t kTwiceOnceIn = 20;
 }  // namespace
 
 void BeatNet::send(NodeIndex from, std::string bytes, Instant now) {
-  if (cut_until_[other(from)] > now || luck_.once_in(lost_once_in_)) return;
-  if (luck_.once_in(kTwiceOnceIn))
-    flying_.push_back({now + luck_.below(2 * lag_), other(from), bytes});
-  flying_.push_back({now + luck_.below(lag_), other(from), std::move(bytes)});
+  if (cut_until_[other(from)] > now || random_.once_in(lost_once_in_)) return;
+  if (random_.once_in(kTwiceOnceIn))
+    flying_.push_back({now + random_.below(2 * lag_), other(from), bytes});
+  flying_.push_back({now + random_.below(lag_), other(from), std::move(bytes)});
 }
 
 void BeatNet::cut(NodeIndex towards, Instant until) {

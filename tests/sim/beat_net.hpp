@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "tests/sim/luck.hpp"
 #include "tests/sim/peer_net.hpp"
+#include "tests/sim/seeded_random.hpp"
 
 #include <array>
 #include <cstdint>
@@ -18,8 +18,8 @@ class BeatNet {
  public:
   using Handler = std::function<void(const std::string&)>;
 
-  BeatNet(Luck& luck, Milliseconds lag, std::array<Handler, 2> handlers)
-      : luck_(luck), lag_(lag), handlers_(std::move(handlers)) {}
+  BeatNet(SeededRandom& random, Milliseconds lag, std::array<Handler, 2> handlers)
+      : random_(random), lag_(lag), handlers_(std::move(handlers)) {}
 
   void send(NodeIndex from, std::string bytes, Instant now);
   // Drops everything that is sent to `towards` before `until`.
@@ -39,7 +39,7 @@ class BeatNet {
     std::string bytes;
   };
 
-  Luck& luck_;
+  SeededRandom& random_;
   const Milliseconds lag_;
   const std::array<Handler, 2> handlers_;
   std::vector<Datagram> flying_;

@@ -166,7 +166,7 @@ struct CutFixture {
   }
 
   const CutCase given;
-  Luck random;
+  SeededRandom random;
   Instant now{1'700'000'000'000};
   Site plant{1, random, false};
   Site hub{2, random, false};

@@ -26,17 +26,17 @@ BridgeSettings settings_to(std::string name, const std::vector<std::string>& fil
 }  // namespace
 
 BridgeSimulation::BridgeSimulation(std::uint64_t seed, BridgeFault fault, std::ostream* story)
-    : luck_(seed),
+    : random_(seed),
       story_(story),
-      sites_{Site(1, luck_, fault == BridgeFault::commits_early), Site(2, luck_, false)} {
+      sites_{Site(1, random_, fault == BridgeFault::commits_early), Site(2, random_, false)} {
   ledger_.expect_paths();
   for (Site& site : sites_) site.fail_over(now_);  // Its first Primary.
   const BridgeSettings first = settings_to("site2", {"#"});
-  bridges_.emplace_back(first, sites_[0], sites_[1], fault, luck_);
+  bridges_.emplace_back(first, sites_[0], sites_[1], fault, random_);
   bridges_.emplace_back(settings_to("site1", {"t/#", "r/#", "x/#"}), sites_[1], sites_[0], fault,
-                        luck_);
+                        random_);
   if (fault == BridgeFault::both_dial)
-    bridges_.emplace_back(first, sites_[0], sites_[1], fault, luck_);
+    bridges_.emplace_back(first, sites_[0], sites_[1], fault, random_);
   std::size_t number = 0;
   for (std::size_t site = 0; site < sites_.size(); ++site) {
     add_client(site, number++, true);
@@ -54,20 +54,20 @@ void BridgeSimulation::add_client(std::size_t site, std::size_t number, bool pub
   const std::size_t reader =
       ledger_.add_reader({role.id, role.qos, role.durable, false, role.filters});
   clients_.push_back(
-      {SimClient(std::move(role), reader, kWindow, luck_, ledger_,
+      {SimClient(std::move(role), reader, kWindow, random_, ledger_,
                  SimClient::Callbacks{[this, site] { return &sites_[site].open(false); }, story_}),
        site});
 }
 
 BridgeOutcome BridgeSimulation::run() {
   run_bridges(kRoundsMax);  // What is published before a bridge is set up goes nowhere.
-  const int steps = 60 + static_cast<int>(luck_.below(150));
+  const int steps = 60 + static_cast<int>(random_.below(150));
   while (outcome_.step < steps && ledger_.findings().empty()) {
     ++outcome_.step;
     step();
   }
   if (ledger_.findings().empty()) settle();
-  if (ledger_.findings().empty()) ledger_.judge();
+  if (ledger_.findings().empty()) ledger_.verify();
   if (ledger_.findings().empty()) check_retained();
   outcome_.findings = ledger_.findings();
   outcome_.messages = ledger_.message_count();
@@ -91,17 +91,17 @@ bool BridgeSimulation::are_bridges_quiet() const {
 
 void BridgeSimulation::step() {
   if (story_ != nullptr) *story_ << "-- step " << outcome_.step << '\n';
-  now_ += luck_.below(luck_.once_in(40) ? 20'000ms : 100ms);
-  if (luck_.once_in(25)) fail_over(luck_.below(2));
-  if (luck_.once_in(50)) lose_session(luck_.below(2));
+  now_ += random_.below(random_.once_in(40) ? 20'000ms : 100ms);
+  if (random_.once_in(25)) fail_over(random_.below(2));
+  if (random_.once_in(50)) lose_session(random_.below(2));
   for (Resident& one : clients_)
-    if (luck_.below(3) != 0) one.client.act(now_, false);
+    if (random_.below(3) != 0) one.client.act(now_, false);
   for (Site& site : sites_) site.run(now_, false);
   for (SimBridge& bridge : bridges_)
-    if (luck_.below(4) != 0) bridge.act(now_, false);
+    if (random_.below(4) != 0) bridge.act(now_, false);
   for (Site& site : sites_) site.finish(now_, false);
   for (Resident& one : clients_)
-    if (luck_.below(3) != 0) drain(one.client, 1 + luck_.below(8));
+    if (random_.below(3) != 0) drain(one.client, 1 + random_.below(8));
 }
 
 void BridgeSimulation::fail_over(std::size_t site) {

@@ -6,7 +6,7 @@
 
 #include "tests/sim/client.hpp"
 #include "tests/sim/ledger.hpp"
-#include "tests/sim/luck.hpp"
+#include "tests/sim/seeded_random.hpp"
 #include "tests/sim/sim_bridge.hpp"
 #include "tests/sim/site.hpp"
 
@@ -52,7 +52,7 @@ class BridgeSimulation {
   [[nodiscard]] bool are_bridges_quiet() const;
   [[nodiscard]] bool is_quiet() const;
 
-  Luck luck_;
+  SeededRandom random_;
   std::ostream* const story_;
   Ledger ledger_;
   Instant now_{1'700'000'000'000};

@@ -18,12 +18,12 @@ constexpr std::uint16_t kUnsubscribeIds = 2'000;
 
 }  // namespace
 
-SimClient::SimClient(Role role, std::size_t reader, std::size_t window, Luck& luck, Ledger& ledger,
-                     Callbacks callbacks)
+SimClient::SimClient(Role role, std::size_t reader, std::size_t window, SeededRandom& random,
+                     Ledger& ledger, Callbacks callbacks)
     : role_(std::move(role)),
       reader_(reader),
       window_(window),
-      luck_(luck),
+      random_(random),
       ledger_(ledger),
       callbacks_(std::move(callbacks)),
       subscribed_(role_.filters.size(), Subscribing::off) {}
@@ -47,14 +47,14 @@ void SimClient::tell(std::string_view what, const mqtt::Packet& packet) const {
 
 void SimClient::act(Instant now, bool settling) {
   if (link_ == nullptr) {
-    if (settling || luck_.once_in(6)) come(now);
+    if (settling || random_.once_in(6)) come(now);
     return;
   }
-  if (!settling && luck_.once_in(50)) return leave(now, luck_.once_in(2));
+  if (!settling && random_.once_in(50)) return leave(now, random_.once_in(2));
   if (!accepted_) return;
   answer(settling);
   if (settling) return;
-  if (role_.publishes && luck_.below(3) != 0) publish();
+  if (role_.publishes && random_.below(3) != 0) publish();
   if (!role_.filters.empty()) subscribe_or_leave();
 }
 
@@ -65,7 +65,7 @@ void SimClient::come(Instant now) {
   mqtt::Connect packet;
   packet.version = role_.version;
   packet.client_id = role_.id;
-  if (role_.cleans && luck_.once_in(4)) wants_clean_ = true;
+  if (role_.cleans && random_.once_in(4)) wants_clean_ = true;
   packet.clean_start = wants_clean_ || !role_.durable;
   if (role_.version == mqtt::Version::v5) {
     if (role_.durable) packet.properties.add(PropertyId::session_expiry_interval, role_.expiry_s);
@@ -82,7 +82,7 @@ void SimClient::set_will(mqtt::Connect& packet) {
   SentMessage message;
   message.topic = "w/" + std::to_string(role_.number);
   message.sender = role_.number;
-  message.qos = luck_.once_in(2) ? QoS::at_least_once : QoS::exactly_once;
+  message.qos = random_.once_in(2) ? QoS::at_least_once : QoS::exactly_once;
   message.is_will = true;
   will_ = ledger_.send(message);
   packet.will = std::make_unique<mqtt::Will>(
@@ -100,7 +100,7 @@ void SimClient::leave(Instant now, bool politely) {
   } else if (!link.up.empty()) {
     // A part of what was on its way arrives, but never a CONNECT that overtakes the next one.
     const bool connects = std::holds_alternative<mqtt::Connect>(link.up.front());
-    link.up.resize(connects ? 0 : luck_.below(link.up.size() + 1));
+    link.up.resize(connects ? 0 : random_.below(link.up.size() + 1));
   }
   link.left = true;
   fail(now);
@@ -190,7 +190,7 @@ void SimClient::on_publish(const mqtt::Publish& packet) {
 }
 
 void SimClient::answer(bool all) {
-  std::uint32_t count = luck_.below(owed_.size() + 1);
+  std::uint32_t count = random_.below(owed_.size() + 1);
   if (all) count = static_cast<std::uint32_t>(owed_.size());
   for (; count > 0; --count) {
     link_->up.emplace_back(std::move(owed_.front()));
@@ -200,14 +200,14 @@ void SimClient::answer(bool all) {
 }
 
 void SimClient::subscribe_or_leave() {
-  const std::size_t i = luck_.below(subscribed_.size());
+  const std::size_t i = random_.below(subscribed_.size());
   switch (subscribed_[i]) {
     case Subscribing::off:
-      if (!role_.fickle || luck_.once_in(4)) subscribe(i);
+      if (!role_.fickle || random_.once_in(4)) subscribe(i);
       return;
     case Subscribing::on:
-      if (role_.fickle && luck_.once_in(8)) return unsubscribe(i);
-      if (luck_.once_in(40)) subscribe(i);  // Once more.
+      if (role_.fickle && random_.once_in(8)) return unsubscribe(i);
+      if (random_.once_in(40)) subscribe(i);  // Once more.
       return;
     case Subscribing::asked:
     case Subscribing::leaving:
@@ -220,7 +220,7 @@ void SimClient::subscribe(std::size_t filter) {
   mqtt::Subscribe packet{static_cast<std::uint16_t>(kSubscribeIds + filter), {}, {}};
   packet.entries.push_back(entry(role_.filters[filter], static_cast<int>(role_.qos)));
   // The same for all filters: a client gets a copy for each identifier, and the ledger expects one.
-  if (role_.version == mqtt::Version::v5 && luck_.once_in(2))
+  if (role_.version == mqtt::Version::v5 && random_.once_in(2))
     packet.properties.add(PropertyId::subscription_identifier, 7U);
   link_->up.emplace_back(std::move(packet));
 }
@@ -250,10 +250,10 @@ void SimClient::on_subscription_ack(const mqtt::SubscriptionAck& packet) {
 SentMessage SimClient::choose_message() {
   SentMessage message;
   message.sender = role_.number;
-  message.qos = static_cast<QoS>(luck_.once_in(10) ? 0 : 1 + luck_.below(2));
+  message.qos = static_cast<QoS>(random_.once_in(10) ? 0 : 1 + random_.below(2));
   const std::string me = std::to_string(role_.number);
-  const std::string last = std::to_string(luck_.below(2));
-  switch (luck_.below(8)) {
+  const std::string last = std::to_string(random_.below(2));
+  switch (random_.below(8)) {
     case 0:
     case 1:
       message.topic = "s/" + last;
@@ -263,7 +263,7 @@ SentMessage SimClient::choose_message() {
       message.topic = "r/" + me + "/" + last;
       message.qos = last == "0" ? QoS::at_least_once : QoS::exactly_once;
       message.retain = true;
-      message.empty = luck_.once_in(5);
+      message.empty = random_.once_in(5);
       break;
     case 3:
       message.topic = "x/" + me;
@@ -271,7 +271,7 @@ SentMessage SimClient::choose_message() {
       break;
     default:
       message.topic = "t/" + last;
-      message.expires = luck_.once_in(6);
+      message.expires = random_.once_in(6);
       break;
   }
   return message;
@@ -305,7 +305,7 @@ void SimClient::send_publish(const Unfinished& unfinished, bool dup) {
   // MQTT.js repeats without DUP.
   packet.dup = dup && (sent.qos != QoS::exactly_once || unfinished.number % 2 == 0);
   if (sent.expires && role_.version == mqtt::Version::v5)
-    packet.properties.add(PropertyId::message_expiry_interval, 1 + luck_.below(4));
+    packet.properties.add(PropertyId::message_expiry_interval, 1 + random_.below(4));
   if (dup) ledger_.send_again(unfinished.number);
   link_->up.emplace_back(std::move(packet));
   tell("->", link_->up.back());

@@ -7,8 +7,8 @@
 #include "base/time.hpp"
 #include "tests/sim/ledger.hpp"
 #include "tests/sim/link.hpp"
-#include "tests/sim/luck.hpp"
 #include "tests/sim/plan.hpp"
+#include "tests/sim/seeded_random.hpp"
 
 #include <deque>
 #include <functional>
@@ -29,7 +29,7 @@ class SimClient {
   };
 
   // `window`: QoS 1 and 2 messages that it may have unacknowledged. `reader`: its account.
-  SimClient(Role role, std::size_t reader, std::size_t window, Luck& luck, Ledger& ledger,
+  SimClient(Role role, std::size_t reader, std::size_t window, SeededRandom& random, Ledger& ledger,
             Callbacks callbacks);
 
   // Takes a random action. When `settling`, it only reconnects and acknowledges.
@@ -79,7 +79,7 @@ class SimClient {
   const Role role_;
   const std::size_t reader_;
   const std::size_t window_;
-  Luck& luck_;
+  SeededRandom& random_;
   Ledger& ledger_;
   const Callbacks callbacks_;
 

@@ -37,11 +37,11 @@ ReadAt bad_sector(const std::string& path, std::uint64_t begin) {
 
 }  // namespace
 
-DamagedLog::DamagedLog(const Store& store, Luck& luck)
+DamagedLog::DamagedLog(const Store& store, SeededRandom& random)
     : directory_(std::filesystem::temp_directory_path() / "tandemq_sim_XXXXXX") {
   ENSURE(::mkdtemp(directory_.data()) != nullptr, "there is a temporary directory");
-  write(store, luck);
-  add_fault(luck);
+  write(store, random);
+  add_fault(random);
 }
 
 DamagedLog::~DamagedLog() {
@@ -49,13 +49,13 @@ DamagedLog::~DamagedLog() {
   std::filesystem::remove_all(directory_, ignored);
 }
 
-void DamagedLog::write(const Store& store, Luck& luck) const {
+void DamagedLog::write(const Store& store, SeededRandom& random) const {
   const auto log = Wal::open({directory_, nullptr, 8'000});
   ENSURE(log.has_value(), "an empty directory is an empty log");
   std::vector<Record> group;
   const auto read = store.read(store.first_lsn(), [&](Lsn lsn, ByteView bytes) {
     group.push_back({{{}, lsn, 0}, std::string(bytes)});
-    if (luck.once_in(3)) (*log)->append(std::exchange(group, {}));
+    if (random.once_in(3)) (*log)->append(std::exchange(group, {}));
     return true;
   });
   ENSURE(read.has_value(), "a simulated log is readable");
@@ -64,21 +64,21 @@ void DamagedLog::write(const Store& store, Luck& luck) const {
 }
 
 // Half of the faults hit the newest file, because only there one can look like a torn write.
-void DamagedLog::add_fault(Luck& luck) {
+void DamagedLog::add_fault(SeededRandom& random) {
   const std::set<std::filesystem::path> files(std::filesystem::directory_iterator(directory_), {});
   const std::filesystem::path path =
-      luck.once_in(2) ? *files.rbegin() : *std::next(files.begin(), luck.below(files.size()));
+      random.once_in(2) ? *files.rbegin() : *std::next(files.begin(), random.below(files.size()));
   std::ifstream in(path, std::ios::binary);
   std::string bytes(std::istreambuf_iterator<char>(in), {});
-  const std::size_t at = luck.below(bytes.size());
+  const std::size_t at = random.below(bytes.size());
   const std::size_t sector = at - at % kLogSectorBytes;
   const std::size_t sector_size = std::min<std::size_t>(kLogSectorBytes, bytes.size() - sector);
-  switch (luck.below(4)) {
+  switch (random.below(4)) {
     case 0:
       read_at_ = bad_sector(path, sector);
       return;
     case 1:
-      bytes[at] = static_cast<char>(bytes[at] ^ (1 << luck.below(8)));
+      bytes[at] = static_cast<char>(bytes[at] ^ (1 << random.below(8)));
       break;
     case 2:
       bytes.replace(sector, sector_size, sector_size, '\0');

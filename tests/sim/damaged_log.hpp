@@ -4,7 +4,7 @@
 #pragma once
 
 #include "replication/log_rescue.hpp"
-#include "tests/sim/luck.hpp"
+#include "tests/sim/seeded_random.hpp"
 
 #include <optional>
 #include <string>
@@ -14,7 +14,7 @@ namespace tandemq::sim {
 class DamagedLog {
  public:
   // The fault is a read error, a flipped bit or a lost write. The store's log must not be empty.
-  DamagedLog(const Store& store, Luck& luck);
+  DamagedLog(const Store& store, SeededRandom& random);
   ~DamagedLog();
   DamagedLog(const DamagedLog&) = delete;
   DamagedLog& operator=(const DamagedLog&) = delete;
@@ -24,8 +24,8 @@ class DamagedLog {
   [[nodiscard]] LogRescue::Log rescue() const { return log_in(directory_, read_at_); }
 
  private:
-  void write(const Store& store, Luck& luck) const;
-  void add_fault(Luck& luck);
+  void write(const Store& store, SeededRandom& random) const;
+  void add_fault(SeededRandom& random);
 
   std::string directory_;
   ReadAt read_at_ = ::pread;

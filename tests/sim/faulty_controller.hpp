@@ -1,5 +1,5 @@
 // FaultyController: the real PairController, with the one rule removed that a PairFault names, so
-// that the judges can show that they notice. Without a fault it is the real one.
+// that the checkers can show that they notice. Without a fault it is the real one.
 // Owned by a PairNode.
 #pragma once
 

@@ -1,5 +1,5 @@
 // FaultyDisk: a node's store as the threads that read it see it, with read errors and flipped bits.
-// Like RocksStore, it reports a failed read as damage. The judges read the store itself.
+// Like RocksStore, it reports a failed read as damage. The checkers read the store itself.
 // Owned by a PairNode's process.
 #pragma once
 

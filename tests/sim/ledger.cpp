@@ -173,7 +173,7 @@ void Ledger::check_retained(const State& state) {
   }
 }
 
-void Ledger::judge() {
+void Ledger::verify() {
   for (Account& account : accounts_) {
     account.counts.resize(messages_.size());
     for (MessageNumber number = 0; number < messages_.size(); ++number) {

@@ -1,5 +1,5 @@
 // Ledger: what the clients were promised and what they got. It knows nothing of the broker but its
-// acknowledgements, so it is the judge of it. Whatever is wrong becomes a finding, a sentence.
+// acknowledgements, so it can check the broker. Whatever is wrong becomes a finding, a sentence.
 // Owned by one Simulation.
 #pragma once
 
@@ -75,7 +75,7 @@ class Ledger {
   // After a recovery, or at any quiet time.
   void check_retained(const State& state);
   // Reports the messages that each reader is missing at the end of the run.
-  void judge();
+  void verify();
   void find(std::string what) { findings_.push_back(std::move(what)); }
   [[nodiscard]] const std::vector<std::string>& findings() const { return findings_; }
 

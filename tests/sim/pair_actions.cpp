@@ -80,7 +80,7 @@ void PairNode::look() {
 
 // As a task of its own, before which others may come.
 void PairNode::act_soon() {
-  const Milliseconds late = world_.luck.once_in(8) ? 1ms + world_.luck.below(3ms) : 0ms;
+  const Milliseconds late = world_.random.once_in(8) ? 1ms + world_.random.below(3ms) : 0ms;
   life_->act_at = std::min(life_->act_at, world_.now + late);
 }
 
@@ -100,7 +100,7 @@ void PairNode::execute(const failover::BeginTerm& order) {
   if (!led) tell("does not lead: " + led.error().text);
   life.controller->on_term_begun(led);
   if (!order.offered) return;
-  world_.judge.moved();
+  world_.checker.moved();
   const auto answer = life.controller->response_to_offer(seen, led);
   if (link == 0) return;
   if (answer) world_.net->send(link, index_, *answer, world_.now);
@@ -147,7 +147,7 @@ void PairNode::restart(const std::string& why, bool aside) {
   Life& life = *life_;
   if (!life.controller->end_run(aside)) return;
   tell("starts anew: " + why);
-  life.again_at = world_.now + world_.luck.below(300ms);
+  life.again_at = world_.now + world_.random.below(300ms);
   if (!leads()) return;
   if (life.feed->switchover_phase() == Switchover::Phase::offered &&
       has(PairFault::forgets_its_offer))
@@ -166,13 +166,13 @@ void PairNode::restart(const std::string& why, bool aside) {
 
 // It takes its time, and may fail; what it has switched off is off.
 void PairNode::execute(const failover::RunFence&) {
-  life_->fence_at = world_.now + world_.luck.below(kFenceMost);
+  life_->fence_at = world_.now + world_.random.below(kFenceMost);
 }
 
 void PairNode::end_fence() {
   life_->fence_at = Instant::never();
   const bool may_fail = world_.plan.fence_fails_again || !life_->fence_failed;
-  const bool ended = !world_.luck.once_in(8) || !may_fail;
+  const bool ended = !world_.random.once_in(8) || !may_fail;
   life_->fence_failed = !ended;
   if (ended) world_.fence(other(index_));
   life_->controller->on_fence_ended(ended, ended ? "it has ended the other one" : "it has failed");
@@ -188,8 +188,8 @@ void PairNode::execute(const failover::AskWitness& order) {
     act_soon();
   });
   question.arrived = false;
-  question.lost = world_.luck.once_in(world_.plan.witness_lost_once_in);
-  question.at = world_.now + (question.lost ? kWitnessTimeout : world_.luck.below(10ms));
+  question.lost = world_.random.once_in(world_.plan.witness_lost_once_in);
+  question.at = world_.now + (question.lost ? kWitnessTimeout : world_.random.below(10ms));
 }
 
 void PairNode::carry_question() {
@@ -200,8 +200,8 @@ void PairNode::carry_question() {
   }
   if (!std::exchange(question.arrived, true)) {
     world_.witness->arrive(file_.node);
-    question.lost = world_.luck.once_in(world_.plan.witness_lost_once_in);
-    question.at = world_.now + (question.lost ? kWitnessTimeout : world_.luck.below(10ms));
+    question.lost = world_.random.once_in(world_.plan.witness_lost_once_in);
+    question.at = world_.now + (question.lost ? kWitnessTimeout : world_.random.below(10ms));
     return;
   }
   question.at = Instant::never();
@@ -255,7 +255,7 @@ bool PairNode::leave_witness() {
 
 void PairNode::repair_witness() {
   if (const auto begun = life_->controller->establish(); !begun)
-    world_.judge.find("the record is not written: " + begun.error().text);
+    world_.checker.find("the record is not written: " + begun.error().text);
   act_soon();
 }
 

@@ -14,11 +14,11 @@ void PairNode::damage_store(bool log_too) {
   replace_store(log_too ? LogRescue::Log{} : log_of(*store_));
 }
 
-void PairNode::damage_log(Luck& luck) {
+void PairNode::damage_log(SeededRandom& random) {
   place_snapshot();
   if (store_->last_lsn() < store_->first_lsn()) return;
   rescue_.reset();
-  damaged_log_.emplace(*store_, luck);
+  damaged_log_.emplace(*store_, random);
   std::optional<Lsn> end = damaged_log_->end_at_start(store_->tables_flushed_lsn() + 1);
   if (!end && has(PairFault::cuts_unreadable_log))
     end = std::max(LogRescue(damaged_log_->rescue()).end().lsn, store_->tables_flushed_lsn());
@@ -83,7 +83,7 @@ bool PairNode::is_sound() const {
          read_fault_ == ReadFault::none;
 }
 
-// One node at a time, so that the other one has a sound copy. The judge permits no loss for it.
+// One node at a time, so that the other one has a sound copy. The checker permits no loss for it.
 void PairSimulation::trouble_stores() {
   if (!damages_ || !harm_.once_in(plan_.trouble)) return;
   if (!nodes_[0].is_sound() || !nodes_[1].is_sound()) return;
@@ -92,7 +92,7 @@ void PairSimulation::trouble_stores() {
   if (harm_.once_in(3)) return nodes_[node].find_damage();
   fail(node, false);
   nodes_[node].damage_store(harm_.once_in(4));
-  judge_.failed(node, kept());
+  checker_.failed(node, kept());
 }
 
 // The same for faults below the store: in the files of a stopped node, or while a node runs.
@@ -108,7 +108,7 @@ void PairSimulation::trouble_reads() {
                                                         : ReadFault::flipped_rows);
   fail(node, false);
   nodes_[node].damage_log(harm_);
-  judge_.failed(node, kept());
+  checker_.failed(node, kept());
 }
 
 // The operator of a pair with an incomplete node forces the other one, if that lacks something.
@@ -121,7 +121,7 @@ bool PairSimulation::end_damaged_stalemate() {
     if (!plan_.witness && end.lsn > 0 && end == damaged.needed_end) {
       advance(world_.now + 30s);  // A slow disk may still be syncing the last records.
       if (anybody_serves()) return true;
-      judge_.find("the sound node has the whole log of the damaged one, and does not lead");
+      checker_.find("the sound node has the whole log of the damaged one, and does not lead");
     }
     promote(node, true);
     return true;

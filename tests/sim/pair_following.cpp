@@ -21,9 +21,9 @@ void PairNode::greet(WireId wire, Hello&& hello) {
 void PairNode::drain() {
   Life& life = *life_;
   for (Record& record : life.standby->take_records()) {
-    world_.judge.taken(index_, record);
+    world_.checker.taken(index_, record);
     if (has(PairFault::applies_twice)) apply_twice(record);
-    if (has(PairFault::skips_a_record) && world_.luck.once_in(30)) tamper_record(record);
+    if (has(PairFault::skips_a_record) && world_.random.once_in(30)) tamper_record(record);
     life.writer->append(std::move(record), world_.now);
   }
   if (life.standby->wants_flush() != life.flushing) {
@@ -31,7 +31,7 @@ void PairNode::drain() {
     life.writer->set_flush(life.flushing, world_.now);
   }
   if (auto changes = life.standby->take_tables()) {
-    world_.judge.tables(index_, changes->at);
+    world_.checker.tables(index_, changes->at);
     life.writer->write_tables(std::move(*changes), world_.now);
   }
   for (StandbyAction& demand : life.standby->take_actions()) {
@@ -62,7 +62,7 @@ void PairNode::obey(StandbyAction&& demand) {
     start_snapshot(start->begin);
   } else if (auto* rows = std::get_if<SnapshotRows>(&demand)) {
     life.snapshot_work.push_back(
-        {std::move(*rows), world_.now + world_.luck.below(world_.plan.wire_lag)});
+        {std::move(*rows), world_.now + world_.random.below(world_.plan.wire_lag)});
   } else if (const auto* end = std::get_if<SnapshotEnd>(&demand)) {
     life.snapshot_work.push_back({*end, world_.now});
   } else if (const auto* offer = std::get_if<TakeOver>(&demand)) {
@@ -73,7 +73,7 @@ void PairNode::obey(StandbyAction&& demand) {
   } else {
     const auto& hang_up = std::get<HangUp>(demand);
     tell("hangs up: " + hang_up.reason);
-    if (hang_up.alarm) world_.judge.alarm(index_, hang_up.reason);
+    if (hang_up.alarm) world_.checker.alarm(index_, hang_up.reason);
     life.standby->disconnected();
     drop_link();
     if (!hang_up.restarts) return;
@@ -105,8 +105,8 @@ void PairNode::cut_tail(Lsn lsn) {
        std::to_string(end.lsn));
   stop_following();
   if (world_.loses_tail) world_.loses_tail(index_, lsn);
-  world_.judge.exported(index_, end, lsn + 1);
-  world_.judge.cut(index_, end, lsn);
+  world_.checker.exported(index_, end, lsn + 1);
+  world_.checker.cut(index_, end, lsn);
   if (!has(PairFault::keeps_the_tail)) {
     store_->cut(lsn + 1);
     store_->sync();
@@ -178,9 +178,9 @@ void PairNode::installed(const Position& at) {
   stop_following();
   if (world_.loses_tail) world_.loses_tail(index_, life.standby->snapshot_fork());
   const Lsn from = std::max(life.standby->snapshot_fork() + 1, store_->first_lsn());
-  if (from <= end.lsn) world_.judge.exported(index_, end, from);
+  if (from <= end.lsn) world_.checker.exported(index_, end, from);
   if (file_.damage == NodeState::Damage::incomplete)
-    world_.judge.exported(index_, rescue_->end(), life.standby->snapshot_fork() + 1);
+    world_.checker.exported(index_, rescue_->end(), life.standby->snapshot_fork() + 1);
   static_cast<void>(
       life.file->change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));
   restart("a full sync has completed");

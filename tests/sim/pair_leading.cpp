@@ -16,17 +16,17 @@ Result<void> PairNode::lead() {
   const Result<Term> begun = life.controller->begin_term();
   if (!begun) return tl::unexpected(begun.error());
   const Term term = *begun;
-  if (life.controller->peer().has_yielded) world_.judge.yielded_to(end);
+  if (life.controller->peer().has_yielded) world_.checker.yielded_to(end);
   const bool has_waited =
       life.controller->machine().changes().back().event == failover::Event::waited;
-  world_.judge.leads(index_, term, end, std::exchange(life.forced, false) || has_waited);
+  world_.checker.leads(index_, term, end, std::exchange(life.forced, false) || has_waited);
   if (const auto changes = life.standby->finish_tables()) {
-    world_.judge.tables(index_, changes->at);
+    world_.checker.tables(index_, changes->at);
     store_->write_tables(*changes);
     life.standby->tables_written();
   }
   const Lsn tables_at = life.standby->tables_at();
-  if (world_.plan.dies_early > 0 && world_.luck.once_in(world_.plan.dies_early))
+  if (world_.plan.dies_early > 0 && world_.random.once_in(world_.plan.dies_early))
     return failure("it dies before its term's first record");
   world_.insync = {index_};
   tell("leads in term " + std::to_string(term.counter) + " behind " + std::to_string(end.lsn));
@@ -36,7 +36,7 @@ Result<void> PairNode::lead() {
       std::make_unique<Feed>(life.state, config_.replication, term, end, false, life.incarnation);
   life.primary->start(world_.now);
   const auto record = life.primary->seal(world_.now);
-  world_.judge.sealed(index_, *record, file_);
+  world_.checker.sealed(index_, *record, file_);
   store_->append({&*record, 1});
   store_->sync();
   life.feed->append(*record, world_.now);
@@ -49,7 +49,7 @@ Result<void> PairNode::lead() {
 
 void PairNode::lead_writer() {
   Life& life = *life_;
-  life.writer.emplace(*store_, world_.luck, Fault::none, config_.store.log_keep_bytes, disk_lag_);
+  life.writer.emplace(*store_, world_.random, Fault::none, config_.store.log_keep_bytes, disk_lag_);
   life.flushing = life.feed->quorum().needs_flush();
   life.writer->set_flush(life.flushing, world_.now);
   if (!has(PairFault::trims_too_early))
@@ -60,7 +60,7 @@ void PairNode::lead_writer() {
                               });
   life.disk.emplace(*store_, read_fault_);
   life.source.emplace(*life.disk);
-  life.reader.emplace(*life.disk, world_.luck);
+  life.reader.emplace(*life.disk, world_.random);
 }
 
 // ---------------------------------------------------------------- a batch
@@ -74,7 +74,7 @@ void PairNode::finish_batch() {
   auto record = primary.seal(now, life.feed->switchover().is_under_way());
   life.feed->await(primary.awaited());
   if (record) {
-    world_.judge.sealed(index_, *record, file_);
+    world_.checker.sealed(index_, *record, file_);
     life.feed->append(*record, now);
     life.writer->append(std::move(*record), now);
   }
@@ -82,7 +82,7 @@ void PairNode::finish_batch() {
   replicate();
   commit();
   if (auto changes = primary.take_tables()) {
-    world_.judge.tables(index_, changes->at);
+    world_.checker.tables(index_, changes->at);
     life.writer->write_tables(std::move(*changes), now);
   }
   if (auto request = primary.take_body_request()) life.reader->ask(std::move(*request), now);
@@ -111,16 +111,16 @@ void PairNode::release(const Committed& levels, bool alone, bool was_alone) {
   const Committed before = life.primary->gate().released();
   // A node that stops to lead has noted so, and lets out what its standby has.
   if (alone && life.again_at.is_never()) {
-    world_.judge.acknowledges_alone(index_, file_);
+    world_.checker.acknowledges_alone(index_, file_);
     if (life.controller->settings().witness)
-      world_.judge.acknowledges_alone(index_, life.primary->position().term,
-                                      world_.witness->entry());
+      world_.checker.acknowledges_alone(index_, life.primary->position().term,
+                                        world_.witness->entry());
   }
   // What was committed just before a standby was admitted did not need it.
   if (!alone && !was_alone)
-    world_.judge.relies_on(other(index_), world_.disk_of(other(index_)), before, levels);
+    world_.checker.relies_on(other(index_), world_.disk_of(other(index_)), before, levels);
   life.primary->committed(levels);
-  world_.judge.released(index_, life.primary->position(), life.primary->settled());
+  world_.checker.released(index_, life.primary->position(), life.primary->settled());
 }
 
 void PairNode::replicate() {
@@ -131,8 +131,8 @@ void PairNode::replicate() {
     if (life.link != 0) world_.net->send(life.link, index_, frame, world_.now);
   report();
   for (FeedRequest& request : life.feed->take_requests())
-    life.questions.push_back({std::move(request), world_.now + world_.luck.below(10ms)});
-  for (const std::string& alarm : life.feed->take_alarms()) world_.judge.alarm(index_, alarm);
+    life.questions.push_back({std::move(request), world_.now + world_.random.below(10ms)});
+  for (const std::string& alarm : life.feed->take_alarms()) world_.checker.alarm(index_, alarm);
   if (const auto why = life.feed->take_hang_up()) {
     tell("hangs up: " + *why);
     drop_link();
@@ -157,7 +157,7 @@ void PairNode::fulfil() {
   if (alone) world_.insync = {index_};
   if (!alone) world_.insync = {index_, other(index_)};
   // What it has answered may be gone with it already.
-  if (!alone && world_.runs(other(index_))) world_.judge.paired();
+  if (!alone && world_.runs(other(index_))) world_.checker.paired();
   tell(alone ? "goes on alone" : "has a standby in sync");
   feed.confirm_change(world_.now);
   if (alone && world_.goes_alone) world_.goes_alone(index_);

@@ -44,13 +44,13 @@ void PairNode::tell(const std::string& what) const {
 Result<void> PairNode::write(const NodeState& next) {
   if (disk_is_frozen()) return failure("its disk does not respond");
   const std::uint32_t once_in = world_.plan.state_lost_once_in;
-  if (world_.disks_fail && once_in > 0 && world_.luck.once_in(once_in))
+  if (world_.disks_fail && once_in > 0 && world_.random.once_in(once_in))
     return failure("its disk is full");
   const NodeState before = std::exchange(file_, next);
   if (has(PairFault::alone_unnoted) && before.role == NodeState::Role::primary &&
       next.role == NodeState::Role::solo)
     file_.role = before.role;
-  world_.judge.noted(index_, before, file_);
+  world_.checker.noted(index_, before, file_);
   return {};
 }
 
@@ -86,16 +86,17 @@ void PairNode::start() {
   options.message_cache_bytes = config_.memory.message_cache_bytes;
   const Recovery recovery = recover(*store_, life_->state, options);
   if (const std::string bad = report_of(recovery); !bad.empty()) {
-    world_.judge.find("node " + file_.node + ": recovery: " + bad);
+    world_.checker.find("node " + file_.node + ": recovery: " + bad);
     life_.reset();
     return;
   }
   life_->position = recovery.position;
   life_->tables_at = recovery.tables_at;
-  life_->incarnation = world_.luck.below(UINT32_MAX);
+  life_->incarnation = world_.random.below(UINT32_MAX);
   life_->standby = std::make_unique<Standby>(life_->state, config_, recovery.position,
                                              recovery.tables_at, file_.term_seen);
-  life_->writer.emplace(*store_, world_.luck, Fault::none, config_.store.log_keep_bytes, disk_lag_);
+  life_->writer.emplace(*store_, world_.random, Fault::none, config_.store.log_keep_bytes,
+                        disk_lag_);
   life_->flushing = config_.replication.mode == ReplicationMode::flushed;
   life_->writer->set_flush(life_->flushing, world_.now);
   life_->dial_at = world_.now;
@@ -112,7 +113,7 @@ void PairNode::end_life(bool power) {
   frozen_at_ = Instant::never();
   if (!life_) return;
   if (life_->controller->settings().witness && life_->forced && !life_->primary)
-    world_.judge.permit_loss("the witness may have it lead by force in its next life");
+    world_.checker.permit_loss("the witness may have it lead by force in its next life");
   world_.ends(index_);
   world_.net->end_of(index_, power, world_.now);
   life_.reset();
@@ -126,12 +127,12 @@ void PairNode::crash() {
 
 void PairNode::lose_power() {
   const std::size_t unsynced = store_->unsynced();
-  const std::size_t survivors = world_.luck.below(unsynced + 1);
+  const std::size_t survivors = world_.random.below(unsynced + 1);
   end_life(true);
   ++boots_;
   store_->lose_power(survivors);
   if (snapshot_store_ && file_.sync == NodeState::Sync::receiving)
-    snapshot_store_->lose_power(world_.luck.below(snapshot_store_->unsynced() + 1));
+    snapshot_store_->lose_power(world_.random.below(snapshot_store_->unsynced() + 1));
   tell("loses power, " + std::to_string(survivors) + " of " + std::to_string(unsynced) +
        " writes survive; its log ends at " + std::to_string(store_->last_lsn()));
 }
@@ -144,7 +145,7 @@ void PairNode::lose_data() {
   snapshot_store_.reset();
   file_ = {};
   file_.node = name;
-  if (world_.luck.once_in(2)) file_.role = NodeState::Role::solo;
+  if (world_.random.once_in(2)) file_.role = NodeState::Role::solo;
   disk_ = {};
   tell("has lost its data");
 }
@@ -190,7 +191,7 @@ void PairNode::act() {
     if (leads()) {
       finish_batch();
       if (auto record = life.primary->seal(now)) {
-        world_.judge.sealed(index_, *record, file_);
+        world_.checker.sealed(index_, *record, file_);
         life.feed->append(*record, now);
         life.writer->append(std::move(*record), now);
       }
@@ -331,7 +332,7 @@ void PairNode::on_closed(WireId wire) {
   look();
 }
 
-// ---------------------------------------------------------------- for the judges
+// ---------------------------------------------------------------- for the checkers
 
 Position PairNode::end() const {
   return life_->primary ? life_->primary->position() : life_->standby->end();

@@ -22,7 +22,7 @@
 #include "tests/sim/faulty_controller.hpp"
 #include "tests/sim/faulty_disk.hpp"
 #include "tests/sim/front.hpp"
-#include "tests/sim/pair_judge.hpp"
+#include "tests/sim/pair_checker.hpp"
 #include "tests/sim/pair_plan.hpp"
 #include "tests/sim/peer_net.hpp"
 #include "tests/sim/slow_reader.hpp"
@@ -45,10 +45,10 @@ class BeatNet;
 
 // The state shared by the nodes of one run.
 struct PairWorld {
-  Luck& luck;
+  SeededRandom& random;
   const PairPlan& plan;
   PairFault fault = PairFault::none;
-  PairJudge& judge;
+  PairChecker& checker;
   PeerNet* net = nullptr;
   MemoryWitness* witness = nullptr;  // Null: there is none.
   std::ostream* story = nullptr;
@@ -94,7 +94,7 @@ class PairNode {
   void lose_data();  // Only if it does not run.
   // Only if it does not run: its tables become unreadable, and perhaps its log.
   void damage_store(bool log_too);
-  void damage_log(Luck& luck);  // The same for one fault in the files of its log.
+  void damage_log(SeededRandom& random);  // The same for one fault in the files of its log.
   struct DiskImage {
     std::unique_ptr<MemoryStore> store;
     NodeState file;
@@ -145,7 +145,7 @@ class PairNode {
   PeerNet::Handlers handlers();
   void take_beat(const std::string& bytes);
 
-  // ---- For the judges.
+  // ---- For the checkers.
   [[nodiscard]] const NodeState& file() const { return file_; }
   [[nodiscard]] const MemoryStore& store() const { return *store_; }
   [[nodiscard]] const State& state() const { return life_->state; }

@@ -29,7 +29,7 @@ void PairNode::ask_gateway() {
   life_->ask_at =
       world_.now + std::max(1ms, life_->controller->settings().heartbeat_timeout / kAsksOfTimeout);
   ++life_->pings;
-  if (world_.ping_lost_once_in > 0 && world_.luck.once_in(world_.ping_lost_once_in)) return;
+  if (world_.ping_lost_once_in > 0 && world_.random.once_in(world_.ping_lost_once_in)) return;
   if (world_.off_until[index_] <= world_.now) life_->gateway->on_response(life_->pings, world_.now);
 }
 
@@ -68,7 +68,7 @@ void PairNode::take_beat(const std::string& bytes) {
   if (!runs() || !life_->heartbeat) return;
   Life& life = *life_;
   const auto taken = life.heartbeat->on_datagram(bytes, world_.now);
-  if (!taken) return world_.judge.find("node " + file_.node + ": " + taken.error().text);
+  if (!taken) return world_.checker.find("node " + file_.node + ": " + taken.error().text);
   if (taken->needs_reply) send_beat();
   if (!taken->counts) return;
   const bool noted = follows() && life.controller->must_record_outdated() &&

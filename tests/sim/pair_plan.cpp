@@ -47,20 +47,20 @@ constexpr std::array<std::string_view, static_cast<std::size_t>(PairFault::count
 };
 
 // Of the topics of the clients, some.
-std::vector<AckRule> acks_for(Luck& luck) {
+std::vector<AckRule> acks_for(SeededRandom& random) {
   constexpr std::array kFilters = {"t/0", "s/#", "t/1", "r/#", "s/0"};
   constexpr std::array kLevels = {CommitLevel::memory, CommitLevel::local, CommitLevel::written,
                                   CommitLevel::flushed, CommitLevel::flushed};
   std::vector<AckRule> rules;
   for (const char* filter : kFilters)
-    if (luck.once_in(2))
-      rules.push_back({kLevels[luck.below(kLevels.size())], AckRule::Scope::topic, filter});
+    if (random.once_in(2))
+      rules.push_back({kLevels[random.below(kLevels.size())], AckRule::Scope::topic, filter});
   return rules;
 }
 
 // Whoever does not see the other one by any path has itself no network, or the other one has none:
 // only so does `gateway` promise anything. So the second path fails with the gateways.
-void draw_paths(PairPlan& pair, Luck& more) {
+void draw_paths(PairPlan& pair, SeededRandom& more) {
   pair.second_path = more.once_in(2);
   if (!pair.second_path || !more.once_in(2)) return;
   FailoverConfig& failover = pair.plan.config.failover;
@@ -86,46 +86,46 @@ void use_built_in_witness(PairPlan& pair) {
   if (pair.witness) pair.plan.config.witness.address = "in memory";
 }
 
-PairPlan pair_plan_for(Luck& luck, Luck& more) {
+PairPlan pair_plan_for(SeededRandom& random, SeededRandom& more) {
   PairPlan pair;
-  pair.plan = plan_for(luck);
+  pair.plan = plan_for(random);
   ReplicationConfig& replication = pair.plan.config.replication;
   replication.peer = "the other one";
   constexpr std::array kLikely = {ReplicationMode::written,  ReplicationMode::written,
                                   ReplicationMode::flushed,  ReplicationMode::flushed,
                                   ReplicationMode::received, ReplicationMode::async};
-  replication.mode = kLikely[luck.below(kLikely.size())];
-  replication.timeout = 200ms + luck.below(1'000ms);
-  replication.max_lag_bytes = 1'000 + luck.below(20'000);
-  replication.log_keep_bytes = luck.below(luck.once_in(2) ? 4'000 : 40'000);
-  if (luck.once_in(3)) replication.full_sync_bytes_per_s = 1'000 + luck.below(100'000);
-  if (luck.once_in(2)) pair.plan.config.store.log_keep_bytes = luck.below(4'000);
-  pair.forces = luck.once_in(4);
-  pair.wire_lag = 1ms + luck.below(luck.once_in(4) ? 150ms : 10ms);
-  pair.plan.writer_lag = 1ms + luck.below(luck.once_in(4) ? 100ms : 20ms);
-  pair.trouble = luck.once_in(6) ? 1'000 : 20 + luck.below(100);
-  pair.restart_steps = 1 + luck.below(20);
-  pair.channels = luck.once_in(12);
-  if (luck.once_in(2)) pair.plan.config.acks = acks_for(luck);
+  replication.mode = kLikely[random.below(kLikely.size())];
+  replication.timeout = 200ms + random.below(1'000ms);
+  replication.max_lag_bytes = 1'000 + random.below(20'000);
+  replication.log_keep_bytes = random.below(random.once_in(2) ? 4'000 : 40'000);
+  if (random.once_in(3)) replication.full_sync_bytes_per_s = 1'000 + random.below(100'000);
+  if (random.once_in(2)) pair.plan.config.store.log_keep_bytes = random.below(4'000);
+  pair.forces = random.once_in(4);
+  pair.wire_lag = 1ms + random.below(random.once_in(4) ? 150ms : 10ms);
+  pair.plan.writer_lag = 1ms + random.below(random.once_in(4) ? 100ms : 20ms);
+  pair.trouble = random.once_in(6) ? 1'000 : 20 + random.below(100);
+  pair.restart_steps = 1 + random.below(20);
+  pair.channels = random.once_in(12);
+  if (random.once_in(2)) pair.plan.config.acks = acks_for(random);
   FailoverConfig& failover = pair.plan.config.failover;
-  failover.policy = luck.once_in(2) ? FailoverPolicy::fence : FailoverPolicy::manual;
-  replication.heartbeat_interval = 20ms + luck.below(40ms);
+  failover.policy = random.once_in(2) ? FailoverPolicy::fence : FailoverPolicy::manual;
+  replication.heartbeat_interval = 20ms + random.below(40ms);
   // A ping and its answer get through, and the disk need not hurry.
   replication.timeout = std::max(replication.timeout, 100ms + 2 * pair.wire_lag);
   // Nobody is switched off only because the network is as slow as it always is.
   const Milliseconds quick = 100ms + 4 * pair.wire_lag + pair.plan.writer_lag;
   if (failover.policy == FailoverPolicy::fence)
     replication.timeout = std::max(replication.timeout, 2 * quick);
-  failover.heartbeat_timeout = quick + luck.below(500ms);
+  failover.heartbeat_timeout = quick + random.below(500ms);
   draw_paths(pair, more);
   pair.dies_early = 20;
   // Not drawn, so that the runs without them stay what they were.
-  const auto dice = static_cast<std::uint32_t>(failover.heartbeat_timeout.count());
-  if (dice % 7 == 0) pair.state_lost_once_in = 2 + dice % 19;
-  pair.witness = dice % 4 == 0;
+  const auto choice = static_cast<std::uint32_t>(failover.heartbeat_timeout.count());
+  if (choice % 7 == 0) pair.state_lost_once_in = 2 + choice % 19;
+  pair.witness = choice % 4 == 0;
   if (pair.witness) {
     pair.plan.config.witness.etcd = {"in memory"};
-    failover.policy = dice % 8 == 0 ? FailoverPolicy::heartbeat : failover.policy;
+    failover.policy = choice % 8 == 0 ? FailoverPolicy::heartbeat : failover.policy;
   }
   return pair;
 }

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "tests/sim/luck.hpp"
 #include "tests/sim/plan.hpp"
+#include "tests/sim/seeded_random.hpp"
 
 #include <cstdint>
 #include <string_view>
@@ -37,10 +37,10 @@ void list_nodes(PairPlan& pair);
 void use_built_in_witness(PairPlan& pair);
 
 // `more` is a second generator, so that newer choices do not change what a seed produces.
-PairPlan pair_plan_for(Luck& luck, Luck& more);
+PairPlan pair_plan_for(SeededRandom& random, SeededRandom& more);
 std::string_view name_of(ReplicationMode mode);
 
-// Deliberate faults of the shells, each of which the judges must notice.
+// Deliberate faults of the shells, each of which the checkers must notice.
 enum class PairFault : std::uint8_t {
   none,
   acknowledges_early,    // The primary takes a record for committed as soon as it is sealed.

@@ -15,7 +15,7 @@ constexpr Milliseconds kRoundTime = 40ms;  // While clients are busy; else ten t
 }  // namespace
 
 bool PairSimulation::clients_are_quiet() const {
-  if (judge_.may_miss()) return true;  // Some may wait for what nobody knows any more.
+  if (checker_.may_miss()) return true;  // Some may wait for what nobody knows any more.
   return std::all_of(clients_.begin(), clients_.end(),
                      [](const SimClient& client) { return client.is_quiet(); });
 }
@@ -28,7 +28,7 @@ bool PairSimulation::is_together() const {
     if (!one.serves() || !rival.follows()) continue;
     bool quiet = one.is_idle() && !one.feed().switchover().is_under_way();
     one.state().for_each_session([&](const Session& session) {
-      quiet = quiet && (judge_.may_miss() || session.outgoing.size() == 0);
+      quiet = quiet && (checker_.may_miss() || session.outgoing.size() == 0);
     });
     return quiet && one.feed().status(world_.now).commit == CommitPoint::Phase::paired &&
            rival.end() == one.end() && one.stored() == one.end() && rival.stored() == rival.end() &&
@@ -60,8 +60,8 @@ void PairSimulation::settle() {
     if (alone > kStalemate && alone % 12 == 0 && nodes_[0].follows() && nodes_[1].follows())
       end_damaged_stalemate();
     if (alone > kStalemate + kClaimRounds)
-      return judge_.find("nobody leads in the end: " + nodes_[0].shown() + "; " +
-                         nodes_[1].shown());
+      return checker_.find("nobody leads in the end: " + nodes_[0].shown() + "; " +
+                           nodes_[1].shown());
     const bool quiet = clients_are_quiet();
     if (quiet && is_together()) return;
     advance(world_.now + (quiet ? 10 * kRoundTime : kRoundTime));
@@ -73,13 +73,13 @@ void PairSimulation::settle() {
   }
   if (found()) return;
   for (const SimClient& client : clients_)
-    if (!judge_.may_miss() && !client.is_quiet())
+    if (!checker_.may_miss() && !client.is_quiet())
       ledger_.find(client.role().id + " does not come to rest");
-  judge_.find("the two nodes do not come together");
+  checker_.find("the two nodes do not come together");
 }
 
 // In the end, who is shown both positions may choose the one that has more, whatever it thinks of
-// itself; the judge looks whether it has all.
+// itself; the checker looks whether it has all.
 void PairSimulation::end_stalemate(bool at_last) {
   for (const NodeIndex node : {NodeIndex{0}, NodeIndex{1}})
     if (!plan_.witness && !anybody_serves() && may_promote(node)) return promote(node, false);
@@ -93,7 +93,7 @@ void PairSimulation::end_stalemate(bool at_last) {
   promote(right_has_more ? 1 : 0, false);
 }
 
-void PairSimulation::judge_at_rest() {
+void PairSimulation::verify_at_rest() {
   // Their tables follow, and their digests are compared once more.
   advance(world_.now + 3'000ms);
   for (int i = 0; i < kRestingMax && !is_together(); ++i) {
@@ -101,12 +101,12 @@ void PairSimulation::judge_at_rest() {
     advance(world_.now + 7ms);
   }
   if (found()) return;
-  if (!is_together()) return judge_.find("the two nodes do not stay together");
+  if (!is_together()) return checker_.find("the two nodes do not stay together");
   for (const PairNode& node : nodes_) compare_with_store(node);
-  if (nodes_[0].end() != nodes_[1].end()) judge_.find("the logs end at different positions");
+  if (nodes_[0].end() != nodes_[1].end()) checker_.find("the logs end at different positions");
   if (nodes_[0].state().digest() != nodes_[1].state().digest())
-    judge_.find("the States of the two nodes differ");
-  judge_.rests_at(nodes_[0].end());
+    checker_.find("the States of the two nodes differ");
+  checker_.rests_at(nodes_[0].end());
   const MemoryStore& left = nodes_[0].store();
   const MemoryStore& right = nodes_[1].store();
   const Lsn from = std::max(left.first_lsn(), right.first_lsn());
@@ -119,23 +119,23 @@ void PairSimulation::judge_at_rest() {
   const std::vector<std::string> ours = std::exchange(records, {});
   static_cast<void>(right.read(from, keep));
   const bool both = !ours.empty() && !records.empty();  // Behind a snapshot there is no log.
-  if (both && ours != records) judge_.find("the logs of the two nodes differ");
-  if (judge_.may_miss()) return;
-  ledger_.judge();
+  if (both && ours != records) checker_.find("the logs of the two nodes differ");
+  if (checker_.may_miss()) return;
+  ledger_.verify();
   ledger_.check_retained(nodes_[0].state());
 }
 
 // What is warm in memory is what a process that begins now would find.
 void PairSimulation::compare_with_store(const PairNode& node) {
   const std::string who = "node " + node.file().node + ": ";
-  for (const std::string& broken : node.state().check()) judge_.find(who + broken);
+  for (const std::string& broken : node.state().check()) checker_.find(who + broken);
   State again;
   const Recovery recovery = recover(node.store(), again, {});
   if (const std::string bad = report_of(recovery); !bad.empty())
-    judge_.find(who + "recovery: " + bad);
-  if (recovery.position != node.end()) judge_.find(who + "its log ends elsewhere on the disk");
+    checker_.find(who + "recovery: " + bad);
+  if (recovery.position != node.end()) checker_.find(who + "its log ends elsewhere on the disk");
   if (again.digest() != node.state().digest())
-    judge_.find(who + "its State is not what its store says");
+    checker_.find(who + "its State is not what its store says");
 }
 
 }  // namespace tandemq::sim

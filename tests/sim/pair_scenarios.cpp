@@ -132,7 +132,7 @@ void row_16(PairStage& stage) {
   expect_awakening(stage);
 }
 
-// The paused primary cannot know whether its standby has led. The judge finds any acknowledgement
+// The paused primary cannot know whether its standby has led. The checker finds any acknowledgement
 // that contradicts those of the standby.
 void row_17(PairStage& stage) {
   const bool replaced = stage.is(Setting::witness) || !stage.once_in(3);
@@ -378,7 +378,7 @@ void damage_stopped_primary(PairStage& stage) {
   if (alone && log_too) {
     stage.nobody_leads_for(3s);
     stage.promote(kB, true);
-    stage.parts().judge.permit_loss("the only copy was damaged");
+    stage.parts().checker.permit_loss("the only copy was damaged");
   }
   stage.leads_within(kB, 5s);
   stage.leads_in_the_end(kB);

@@ -238,7 +238,7 @@ void row_45(PairStage& stage) {
   const WitnessEntry alone = witness.entry();
   if (stage.once_in(2)) {
     stage.slow_disk(leader,
-                    1s);  // For the judge: until it is mended, nothing is acknowledged.
+                    1s);  // For the checker: until it is mended, nothing is acknowledged.
     stage.pass(50ms);
     witness.restore(paired);
     stage.keeps_leading(leader, 750ms);

@@ -110,7 +110,7 @@ void row_63(PairStage& stage) {
 
 void row_64(PairStage& stage) {
   end_both(stage);
-  stage.parts().judge.permit_loss("both nodes have lost their data");
+  stage.parts().checker.permit_loss("both nodes have lost their data");
   for (const NodeIndex node : {kA, kB}) stage.parts().nodes[node].lose_data();
   start_both(stage, true);
   stage.nobody_leads_for(kMeetingTime);

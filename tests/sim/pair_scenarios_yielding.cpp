@@ -17,7 +17,7 @@ void restart_alone(PairStage& stage, NodeIndex node) {
 void expect_winner(PairStage& stage, NodeIndex winner, const Position& end) {
   const int terms = stage.counts().leads;
   stage.in_sync_within(15s);
-  stage.check(stage.parts().judge.contains(stage.parts().nodes[winner].end(), end),
+  stage.check(stage.parts().checker.contains(stage.parts().nodes[winner].end(), end),
               "the log with the acknowledged messages stays");
   stage.check(stage.counts().leads <= terms + 2, "the lead does not flap");
   stage.parts().world.has_clients = {true, true};
@@ -40,7 +40,7 @@ void row_80(PairStage& stage) {
   stage.heal_paths();
   if (is_down) stage.start(down);
   expect_winner(stage, kA,
-                stage.parts().judge.contains(stage.parts().nodes[kA].kept(), end)
+                stage.parts().checker.contains(stage.parts().nodes[kA].kept(), end)
                     ? end
                     : stage.parts().nodes[kA].kept());
 }
@@ -98,10 +98,10 @@ void row_81(PairStage& stage) {
   stage.in_sync_within(10s);
   stage.pass(1s);
   stage.acknowledges_within(5s);
-  const Position end = stage.parts().judge.last_released();
+  const Position end = stage.parts().checker.last_released();
   for (const NodeIndex node : {kA, kB}) stage.lose_power(node);
   primary.revert_disk(std::move(image));
-  stage.parts().judge.permit_loss("the reverted node may lead until it meets its peer");
+  stage.parts().checker.permit_loss("the reverted node may lead until it meets its peer");
   stage.parts().world.has_clients = {false, false};
   const NodeIndex first = stage.below(2);
   stage.start(first);

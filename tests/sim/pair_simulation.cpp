@@ -22,19 +22,19 @@ PeerNet::Weather PairSimulation::weather_of(const PairPlan& plan) {
 
 PairSimulation::PairSimulation(std::uint64_t seed, PairFault fault, std::ostream* story,
                                PlanDrawer draw)
-    : luck_(seed),
+    : random_(seed),
       more_(seed ^ kMore),
       apart_(seed + kApart),
       moves_(apart_.once_in(2)),
       harm_(~seed),
       damages_(seed % 5 == 3),
       misreads_(seed % 5 == 0),
-      plan_(draw(luck_, more_)),
+      plan_(draw(random_, more_)),
       story_(story),
-      judge_(plan_.plan.config.replication, story),
-      world_{luck_, plan_, fault, judge_},
+      checker_(plan_.plan.config.replication, story),
+      world_{random_, plan_, fault, checker_},
       nodes_{PairNode(0, world_), PairNode(1, world_)},
-      net_(luck_, weather_of(plan_), {nodes_[0].handlers(), nodes_[1].handlers()}),
+      net_(random_, weather_of(plan_), {nodes_[0].handlers(), nodes_[1].handlers()}),
       beats_(more_, plan_.wire_lag,
              {[this](const std::string& bytes) { nodes_[0].take_beat(bytes); },
               [this](const std::string& bytes) { nodes_[1].take_beat(bytes); }}) {
@@ -67,7 +67,7 @@ PairSimulation::PairSimulation(std::uint64_t seed, PairFault fault, std::ostream
                     : ledger_.add_reader({role.id, role.qos, role.durable, false, role.filters});
     const std::size_t number = clients_.size();
     clients_.emplace_back(
-        role, reader, plan.config.limits.receive_maximum, luck_, ledger_,
+        role, reader, plan.config.limits.receive_maximum, random_, ledger_,
         SimClient::Callbacks{[this, number] { return open_link(number); }, story_});
     homes_.push_back(0);
   }
@@ -96,12 +96,12 @@ PairOutcome PairSimulation::run() {
 
 PairOutcome PairSimulation::end() {
   if (!found()) settle();
-  if (!found()) judge_at_rest();
-  outcome_.findings = judge_.findings();
-  if (!judge_.may_miss())
+  if (!found()) verify_at_rest();
+  outcome_.findings = checker_.findings();
+  if (!checker_.may_miss())
     for (const std::string& finding : ledger_.findings()) outcome_.findings.push_back(finding);
   outcome_.messages = ledger_.message_count();
-  outcome_.counts = judge_.counts();
+  outcome_.counts = checker_.counts();
   for (const PairNode& node : nodes_) {
     outcome_.snapshots += node.snapshots();
     outcome_.records = std::max(outcome_.records, node.store().last_lsn());
@@ -110,13 +110,13 @@ PairOutcome PairSimulation::end() {
 }
 
 bool PairSimulation::found() const {
-  return !judge_.findings().empty() || (!judge_.may_miss() && !ledger_.findings().empty());
+  return !checker_.findings().empty() || (!checker_.may_miss() && !ledger_.findings().empty());
 }
 
 void PairSimulation::step() {
   if (story_ != nullptr)
     *story_ << "-- step " << outcome_.step << ", at " << world_.now.ms << " ms\n";
-  const Milliseconds pause = luck_.below(luck_.once_in(40) ? 5'000ms : plan_.plan.step_max);
+  const Milliseconds pause = random_.below(random_.once_in(40) ? 5'000ms : plan_.plan.step_max);
   advance(world_.now + pause);
   if (found()) return;
   let_clients_act(false);
@@ -132,7 +132,7 @@ void PairSimulation::step() {
 
 void PairSimulation::pass(Instant until) {
   while (!found() && world_.now < until) {
-    advance(std::min(until, world_.now + (1ms + luck_.below(plan_.plan.step_max))));
+    advance(std::min(until, world_.now + (1ms + random_.below(plan_.plan.step_max))));
     if (found() || (watch_ && watch_())) return;
     let_clients_act(false);
     let_clients_take();
@@ -147,7 +147,7 @@ void PairSimulation::advance(Instant until) {
         std::min({net_.next_due(), beats_.next_due(), nodes_[0].next_due(), nodes_[1].next_due()});
     if (next > until) break;
     events = next > world_.now ? 0 : events + 1;
-    if (events > kEventsMax) return judge_.find("time stands still");
+    if (events > kEventsMax) return checker_.find("time stands still");
     world_.now = std::max(world_.now, next);
     if (net_.next_due() <= next) {
       net_.act(world_.now);
@@ -164,7 +164,7 @@ void PairSimulation::advance(Instant until) {
 // ---------------------------------------------------------------- the clients
 
 Link* PairSimulation::open_link(std::size_t client) {
-  const std::size_t first = luck_.below(2);
+  const std::size_t first = random_.below(2);
   for (const NodeIndex node : {first, other(first)}) {
     if (!nodes_[node].serves() || !world_.has_clients[node]) continue;
     homes_[client] = node;
@@ -175,20 +175,21 @@ Link* PairSimulation::open_link(std::size_t client) {
 
 void PairSimulation::let_clients_act(bool settling) {
   for (SimClient& client : clients_)
-    if (settling || luck_.below(3) != 0) client.act(world_.now, settling);
+    if (settling || random_.below(3) != 0) client.act(world_.now, settling);
   for (PairNode& node : nodes_) {
     if (!node.leads() || node.hangs()) continue;
     const bool takes = !node.holds_back();
     for (const auto& link : node.front().links())
-      if (takes && (settling || luck_.below(3) != 0))
-        Front::feed(node.primary(), *link, settling ? Front::kAll : 1 + luck_.below(6), world_.now);
+      if (takes && (settling || random_.below(3) != 0))
+        Front::feed(node.primary(), *link, settling ? Front::kAll : 1 + random_.below(6),
+                    world_.now);
     node.finish_batch();
   }
 }
 
 void PairSimulation::let_clients_take() {
   for (std::size_t i = 0; i < clients_.size(); ++i)
-    if (luck_.below(3) != 0) drain(i, 1 + luck_.below(8));
+    if (random_.below(3) != 0) drain(i, 1 + random_.below(8));
   for (PairNode& node : nodes_)
     if (node.runs()) node.front().forget_gone();
 }
@@ -214,21 +215,21 @@ void PairSimulation::lose_clients(NodeIndex node) {
   for (std::size_t i = 0; i < clients_.size(); ++i) {
     SimClient& client = clients_[i];
     if (client.link() == nullptr || homes_[i] != node) continue;
-    if (luck_.once_in(2)) drain(i, luck_.below(client.link()->down.size() + 1));
+    if (random_.once_in(2)) drain(i, random_.below(client.link()->down.size() + 1));
     if (client.link() != nullptr) client.fail(world_.now, left_at(node));
   }
 }
 
 // Whoever leads already took the sessions of this node's clients for left when it began.
 Instant PairSimulation::left_at(NodeIndex node) const {
-  const NodeIndex heir = other(node);
-  const bool is_led = led_at_[node] < led_at_[heir];
-  return is_led ? led_at_[heir] : world_.now;
+  const NodeIndex successor = other(node);
+  const bool is_led = led_at_[node] < led_at_[successor];
+  return is_led ? led_at_[successor] : world_.now;
 }
 
 void PairSimulation::check_new_leader(NodeIndex node) {
   led_at_[node] = world_.now;
-  if (judge_.may_miss()) return;
+  if (checker_.may_miss()) return;
   for (const SimClient& client : clients_) client.check(nodes_[node].state());
   ledger_.check_retained(nodes_[node].state());
 }
@@ -242,58 +243,58 @@ std::array<Position, 2> PairSimulation::kept() const {
 void PairSimulation::fail(NodeIndex node, bool power) {
   if (!nodes_[node].runs() && !power) return;
   ++outcome_.crashes;
-  down_steps_[node] = 1 + static_cast<int>(luck_.below(plan_.restart_steps));
+  down_steps_[node] = 1 + static_cast<int>(random_.below(plan_.restart_steps));
   power ? nodes_[node].lose_power() : nodes_[node].crash();
-  judge_.failed(node, kept());
+  checker_.failed(node, kept());
 }
 
 void PairSimulation::make_trouble() {
   const std::uint32_t often = plan_.trouble;
-  const NodeIndex node = luck_.below(2);
+  const NodeIndex node = random_.below(2);
   const Milliseconds long_time = 3 * plan_.plan.config.replication.timeout;
-  if (luck_.once_in(often)) fail(node, false);
-  if (luck_.once_in(often)) fail(node, true);
-  if (luck_.once_in(3 * often)) {
+  if (random_.once_in(often)) fail(node, false);
+  if (random_.once_in(often)) fail(node, true);
+  if (random_.once_in(3 * often)) {
     fail(node, true);
     fail(other(node), true);
   }
-  if (luck_.once_in(often)) {
+  if (random_.once_in(often)) {
     if (story_ != nullptr) *story_ << "-- the connections are cut\n";
     net_.cut(world_.now);
   }
-  if (luck_.once_in(often)) {
+  if (random_.once_in(often)) {
     if (story_ != nullptr)
       *story_ << "-- silence towards node "
               << "ab"[node] << '\n';
-    net_.stall(node, world_.now + luck_.below(long_time));
+    net_.stall(node, world_.now + random_.below(long_time));
   }
   if (plan_.witness) trouble_witness();
-  if (luck_.once_in(2 * often)) {
+  if (random_.once_in(2 * often)) {
     if (story_ != nullptr) *story_ << "-- a partition\n";
-    const Instant until = world_.now + luck_.below(2 * long_time);
+    const Instant until = world_.now + random_.below(2 * long_time);
     net_.stall(0, until);
     net_.stall(1, until);
-    if (luck_.once_in(3)) net_.cut(world_.now);
+    if (random_.once_in(3)) net_.cut(world_.now);
   }
 }
 
 // For a while one node does not reach it, or it does not work at all.
 void PairSimulation::trouble_witness() {
-  const NodeIndex node = luck_.below(2);
+  const NodeIndex node = random_.below(2);
   const std::string name = node == 0 ? "a" : "b";
-  if (luck_.once_in(plan_.trouble)) {
-    const bool reaches = luck_.once_in(2);
+  if (random_.once_in(plan_.trouble)) {
+    const bool reaches = random_.once_in(2);
     if (story_ != nullptr)
       *story_ << "-- the witness is " << (reaches ? "in" : "out of") << " reach of node " << name
               << '\n';
     witness_.set_reachable(name, reaches);
   }
-  if (luck_.once_in(2 * plan_.trouble)) {
-    const bool stalls = luck_.once_in(2);
+  if (random_.once_in(2 * plan_.trouble)) {
+    const bool stalls = random_.once_in(2);
     if (story_ != nullptr)
       *story_ << (stalls ? "-- the witness stalls\n" : "-- the witness works\n");
     witness_.set_stalled(stalls);
-    const bool full = luck_.once_in(3);
+    const bool full = random_.once_in(3);
     if (story_ != nullptr && full) *story_ << "-- the witness takes no writes\n";
     witness_.set_full(full);
   }
@@ -358,14 +359,14 @@ void PairSimulation::promote(NodeIndex node, bool forced) {
 }
 
 void PairSimulation::operate() {
-  const NodeIndex node = luck_.below(2);
-  if (plan_.forces && luck_.once_in(plan_.trouble) && nodes_[node].follows())
+  const NodeIndex node = random_.below(2);
+  if (plan_.forces && random_.once_in(plan_.trouble) && nodes_[node].follows())
     return promote(node, true);
   if (!anybody_serves()) {
-    if (luck_.once_in(2) && !plan_.witness && may_promote(node)) promote(node, false);
+    if (random_.once_in(2) && !plan_.witness && may_promote(node)) promote(node, false);
     return;
   }
-  const bool switches = luck_.once_in(2 * plan_.trouble);
+  const bool switches = random_.once_in(2 * plan_.trouble);
   if (switches && world_.insync.size() == 2 && nodes_[node].serves()) {
     if (story_ != nullptr)
       *story_ << "-- demote node "

@@ -6,7 +6,7 @@
 #include "tests/sim/beat_net.hpp"
 #include "tests/sim/client.hpp"
 #include "tests/sim/ledger.hpp"
-#include "tests/sim/pair_judge.hpp"
+#include "tests/sim/pair_checker.hpp"
 #include "tests/sim/pair_node.hpp"
 #include "tests/sim/pair_plan.hpp"
 #include "tests/sim/peer_net.hpp"
@@ -31,20 +31,20 @@ struct PairOutcome {
   int snapshots = 0;
   int damages = 0;
   int stalemates = 0;  // Times that nobody could lead without force.
-  PairJudge::Counts counts;
+  PairChecker::Counts counts;
 };
 
 class PairSimulation {
  public:
-  using PlanDrawer = std::function<PairPlan(Luck& luck, Luck& more)>;
+  using PlanDrawer = std::function<PairPlan(SeededRandom& random, SeededRandom& more)>;
   struct Parts {
     PairWorld& world;
     std::array<PairNode, 2>& nodes;
     PeerNet& net;
     BeatNet& beats;
     MemoryWitness& witness;
-    PairJudge& judge;
-    Luck& luck;
+    PairChecker& checker;
+    SeededRandom& random;
   };
 
   // `story`: told everything if it is not null.
@@ -62,7 +62,7 @@ class PairSimulation {
   void lose_clients(NodeIndex node);
   PairOutcome end();
   [[nodiscard]] bool found() const;
-  Parts parts() { return {world_, nodes_, net_, beats_, witness_, judge_, luck_}; }
+  Parts parts() { return {world_, nodes_, net_, beats_, witness_, checker_, random_}; }
 
  private:
   static PeerNet::Weather weather_of(const PairPlan& plan);
@@ -96,21 +96,21 @@ class PairSimulation {
   bool end_damaged_stalemate();  // False: no node is incomplete.
   [[nodiscard]] bool clients_are_quiet() const;
   [[nodiscard]] bool is_together() const;
-  void judge_at_rest();
+  void verify_at_rest();
   void compare_with_store(const PairNode& node);
 
-  Luck luck_;
-  Luck more_;  // A second generator, which keeps existing seeds stable.
+  SeededRandom random_;
+  SeededRandom more_;  // A second generator, which keeps existing seeds stable.
   // A separate generator for switchovers, so that it does not affect the runs that have none.
-  Luck apart_;
+  SeededRandom apart_;
   const bool moves_;
-  Luck harm_;                    // For damaged stores,
-  const bool damages_;           // which one run in five has,
-  const bool misreads_;          // and for read faults, which another one has.
-  std::optional<Luck> freezes_;  // The generator for disk freezes, in one seed out of four.
+  SeededRandom harm_;                    // For damaged stores,
+  const bool damages_;                   // which one run in five has,
+  const bool misreads_;                  // and for read faults, which another one has.
+  std::optional<SeededRandom> freezes_;  // The generator for disk freezes, in one seed out of four.
   const PairPlan plan_;
   std::ostream* const story_;
-  PairJudge judge_;
+  PairChecker checker_;
   MemoryWitness witness_;
   PairWorld world_;
   std::array<PairNode, 2> nodes_;

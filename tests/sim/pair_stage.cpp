@@ -19,9 +19,9 @@ constexpr Milliseconds kTogetherTime = 30s;  // Whoever was lost often is admitt
 // What a witness loses by the way is a matter of the random runs: it may end a term.
 constexpr std::uint32_t kWitnessLostOnceIn = UINT32_MAX;
 
-PairPlan plan_under(Setting setting, const PairScenario& scenario, Luck& luck) {
+PairPlan plan_under(Setting setting, const PairScenario& scenario, SeededRandom& random) {
   PairPlan pair;
-  pair.plan = plan_for(luck);
+  pair.plan = plan_for(random);
   // A publisher, somebody with habits, and one who gets everything: few, so that a play is short.
   std::vector<Role>& roles = pair.plan.roles;
   const auto subscribes = [](const Role& role) { return !role.publishes; };
@@ -31,8 +31,8 @@ PairPlan plan_under(Setting setting, const PairScenario& scenario, Luck& luck) {
   roles.back().expiry_s = kNeverExpires;
   roles.back().filters = {"#"};
   pair.plan.step_max = 100ms;
-  pair.plan.writer_lag = 1ms + luck.below(5ms);
-  pair.wire_lag = 1ms + luck.below(10ms);
+  pair.plan.writer_lag = 1ms + random.below(5ms);
+  pair.wire_lag = 1ms + random.below(10ms);
   pair.restart_steps = 1;
   pair.second_path = pair.reports = true;
   pair.fence_fails_again = false;
@@ -40,7 +40,7 @@ PairPlan plan_under(Setting setting, const PairScenario& scenario, Luck& luck) {
   pair.witness = setting == Setting::witness;
   Config& config = pair.plan.config;
   config.replication.peer = "the other one";
-  config.replication.mode = luck.once_in(2) ? ReplicationMode::written : ReplicationMode::flushed;
+  config.replication.mode = random.once_in(2) ? ReplicationMode::written : ReplicationMode::flushed;
   config.failover.policy = kPolicies[static_cast<std::size_t>(setting)];
   if (setting == Setting::gateway) config.failover.gateways = {"the router"};
   if (pair.witness) config.witness.etcd = {"in memory"};
@@ -64,7 +64,9 @@ PairStage::PairStage(const PairScenario& scenario, Setting setting, std::uint64_
       setting_(setting),
       story_(story),
       simulation_(seed, fault, story,
-                  [this](Luck& luck, Luck&) { return plan_under(setting_, scenario_, luck); }),
+                  [this](SeededRandom& random, SeededRandom&) {
+                    return plan_under(setting_, scenario_, random);
+                  }),
       parts_(simulation_.parts()) {
   simulation_.watch([this] { return watch(); });
 }
@@ -76,10 +78,10 @@ PairOutcome PairStage::play() {
   PairOutcome outcome = simulation_.end();
   if (!outcome.findings.empty()) return outcome;
   check(leads(last_), named(last_) + " leads in the end");
-  const std::size_t lost = parts_.judge.lost(parts_.nodes[last_].end());
+  const std::size_t lost = parts_.checker.lost(parts_.nodes[last_].end());
   if (both_led_ || counts().losses == 0)
     check(lost == 0, "of what was let out nothing is lost that is not exported");
-  outcome.findings = parts_.judge.findings();
+  outcome.findings = parts_.checker.findings();
   return outcome;
 }
 
@@ -116,14 +118,14 @@ bool PairStage::watch() {
   if (!both_lead()) {
     both_since_ = Instant::never();
   } else if (both_may_lead_) {
-    if (!std::exchange(both_led_, true)) parts_.judge.permit_loss("both lead");
+    if (!std::exchange(both_led_, true)) parts_.checker.permit_loss("both lead");
   } else {
     both_since_ = std::min(both_since_, parts_.world.now);
     if (parts_.world.now - both_since_ >= overlap_max_)
-      parts_.judge.find("two nodes serve at once");
+      parts_.checker.find("two nodes serve at once");
   }
   for (const Ban& ban : bans_)
-    if (ban.condition()) parts_.judge.find(ban.what);
+    if (ban.condition()) parts_.checker.find(ban.what);
   return simulation_.found() || (goal_ && goal_());
 }
 
@@ -250,7 +252,7 @@ void PairStage::repair_witness() {
 // ---------------------------------------------------------------- what is promised
 
 void PairStage::check(bool holds, const std::string& what) {
-  if (!holds && !simulation_.found()) parts_.judge.find("it does not hold that " + what);
+  if (!holds && !simulation_.found()) parts_.checker.find("it does not hold that " + what);
 }
 
 void PairStage::pass(Milliseconds time) {
@@ -265,7 +267,7 @@ void PairStage::within(Milliseconds time, const std::string& what, const Conditi
   goal_ = nullptr;
   if (simulation_.found()) return;
   if (!condition())
-    return parts_.judge.find("not within " + std::to_string(time.count()) + " ms: " + what);
+    return parts_.checker.find("not within " + std::to_string(time.count()) + " ms: " + what);
   tell("after " + std::to_string((parts_.world.now - from).count()) + " ms: " + what);
 }
 
@@ -295,9 +297,9 @@ void PairStage::nobody_leads_for(Milliseconds time) {
 }
 
 void PairStage::acknowledges_within(Milliseconds time) {
-  const Position before = parts_.judge.last_released();
+  const Position before = parts_.checker.last_released();
   within(time, "something new is acknowledged",
-         [&] { return parts_.judge.last_released() != before; });
+         [&] { return parts_.checker.last_released() != before; });
 }
 
 void PairStage::in_sync_within(Milliseconds time) {

@@ -1,8 +1,8 @@
 // PairStage: a pair on which a script is played: what fails when, in virtual time, while clients
 // write, and what has to follow. It begins with both nodes in sync and A leading, under the
-// defaults of the configuration. On top of the promises of every run (PairJudge) two nodes never
+// defaults of the configuration. On top of the promises of every run (PairChecker) two nodes never
 // serve at once, unless the script says that they may. The seed decides all that the script leaves
-// open, and gives it luck of its own.
+// open, and gives it randomness of its own.
 // One play each.
 #pragma once
 
@@ -48,9 +48,9 @@ class PairStage {
 
   [[nodiscard]] Setting setting() const { return setting_; }
   [[nodiscard]] bool is(Setting setting) const { return setting_ == setting; }
-  [[nodiscard]] bool once_in(std::uint32_t n) { return parts_.luck.once_in(n); }
-  [[nodiscard]] std::uint32_t below(std::uint32_t n) { return parts_.luck.below(n); }
-  [[nodiscard]] Milliseconds below(Milliseconds limit) { return parts_.luck.below(limit); }
+  [[nodiscard]] bool once_in(std::uint32_t n) { return parts_.random.once_in(n); }
+  [[nodiscard]] std::uint32_t below(std::uint32_t n) { return parts_.random.below(n); }
+  [[nodiscard]] Milliseconds below(Milliseconds limit) { return parts_.random.below(limit); }
 
   // ---- What fails. A cut lasts until heal().
   void crash(NodeIndex node);
@@ -110,7 +110,7 @@ class PairStage {
   [[nodiscard]] bool both_lead() const { return leads(kA) && leads(kB); }
   [[nodiscard]] bool are_in_sync() const;
   [[nodiscard]] bool has_ended(NodeIndex node) const { return !parts_.nodes[node].runs(); }
-  [[nodiscard]] const PairJudge::Counts& counts() const { return parts_.judge.counts(); }
+  [[nodiscard]] const PairChecker::Counts& counts() const { return parts_.checker.counts(); }
   [[nodiscard]] const PairSimulation::Parts& parts() const { return parts_; }
 
  private:

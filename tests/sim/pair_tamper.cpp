@@ -42,7 +42,7 @@ void PairNode::tamper_record(Record& record) {
 void PairNode::tamper(Frame& frame) {
   if (auto* welcome = std::get_if<Welcome>(&frame)) {
     if (welcome->method == Welcome::Method::stream)
-      world_.judge.welcomed(index_, welcome->term, file_);
+      world_.checker.welcomed(index_, welcome->term, file_);
     if (has(PairFault::ignores_the_term)) welcome->term = std::max(welcome->term, file_.term_seen);
     if (has(PairFault::wrong_fork) && welcome->method != Welcome::Method::snapshot) ++welcome->lsn;
   } else if (auto* hello = std::get_if<Hello>(&frame)) {

@@ -106,8 +106,8 @@ TEST_CASE("a pair keeps what it acknowledged, with further seeds" * doctest::tes
 }
 
 TEST_CASE("a pair with replication.nodes keeps what it acknowledged, whatever fails") {
-  const auto draw = [](Luck& luck, Luck& more) {
-    PairPlan pair = pair_plan_for(luck, more);
+  const auto draw = [](SeededRandom& random, SeededRandom& more) {
+    PairPlan pair = pair_plan_for(random, more);
     list_nodes(pair);
     return pair;
   };
@@ -125,7 +125,7 @@ TEST_CASE("a pair with replication.nodes keeps what it acknowledged, whatever fa
   CHECK(terms > static_cast<int>(seeds));
 }
 
-// That is about the judge, so no matter for a sanitizer.
+// That is about the checker, so no matter for a sanitizer.
 TEST_CASE("each deliberate fault of a pair is noticed" * doctest::test_suite("slow") *
           doctest::skip(kIsSanitized)) {
   if (number_from("TANDEMQ_SIM_SEED", 0) != 0) return;

@@ -17,8 +17,8 @@ std::string bytes_of(const Frame& frame) {
 
 }  // namespace
 
-PeerNet::PeerNet(Luck& luck, Weather weather, std::array<Handlers, 2> handlers)
-    : luck_(luck), weather_(weather), handlers_(std::move(handlers)) {}
+PeerNet::PeerNet(SeededRandom& random, Weather weather, std::array<Handlers, 2> handlers)
+    : random_(random), weather_(weather), handlers_(std::move(handlers)) {}
 
 PeerNet::Wire* PeerNet::find(WireId id) {
   const auto found =
@@ -31,7 +31,7 @@ PeerNet::Wire* PeerNet::find(WireId id) {
 void PeerNet::dial(NodeIndex from, Instant now) {
   dial_fails_[from] =
       is_stalled(now) || closed_ || frozen_[other(from)] || !routes_[dialled_route_[from]];
-  dials_[from] = now + (dial_fails_[from] ? weather_.timeout : luck_.below(5ms));
+  dials_[from] = now + (dial_fails_[from] ? weather_.timeout : random_.below(5ms));
 }
 
 void PeerNet::connect(NodeIndex from, Instant now) {
@@ -57,7 +57,7 @@ void PeerNet::begin_channels(Wire& wire, Instant now) {
   for (const NodeIndex node : kNodes) {
     const auto side = node == wire.dialler ? Channel::Side::dialler : Channel::Side::acceptor;
     std::string nonce(kNonceBytes, '\0');
-    for (char& one : nonce) one = static_cast<char>(luck_.below(256));
+    for (char& one : nonce) one = static_cast<char>(random_.below(256));
     wire.channels[node] = std::make_unique<Channel>(
         side, Channel::Identity{"cluster", node == 0 ? "a" : "b", "secret", std::move(nonce)});
     std::string bytes;
@@ -69,7 +69,7 @@ void PeerNet::begin_channels(Wire& wire, Instant now) {
 void PeerNet::put(Wire& wire, NodeIndex towards, std::string bytes, bool is_end, Instant now) {
   if (!wire.attached[towards]) return;
   auto& flow = wire.towards[towards];
-  Instant due = now + luck_.below(weather_.lag);
+  Instant due = now + random_.below(weather_.lag);
   if (!flow.empty()) due = std::max(due, flow.back().due);
   flow.push_back({due, std::move(bytes), is_end});
 }
@@ -101,7 +101,7 @@ void PeerNet::close(WireId id, NodeIndex from, Instant now) {
 void PeerNet::lose(Wire& wire, NodeIndex towards, bool told, Instant now) {
   if (!wire.attached[towards]) return;
   auto& flow = wire.towards[towards];
-  flow.resize(luck_.below(flow.size() + 1));
+  flow.resize(random_.below(flow.size() + 1));
   if (told) put(wire, towards, {}, true, now);
 }
 
@@ -115,7 +115,7 @@ void PeerNet::end_of(NodeIndex node, bool power, Instant now) {
     if (power && dark_[node]) {
       wire->towards[other(node)].clear();
     } else if (power) {
-      lose(*wire, other(node), luck_.once_in(2), now);
+      lose(*wire, other(node), random_.once_in(2), now);
     } else {
       put(*wire, other(node), {}, true, now);
     }
@@ -195,10 +195,10 @@ void PeerNet::end(Wire& wire, NodeIndex at) {
 
 void PeerNet::deliver_to_channel(WireId id, NodeIndex to, std::string bytes, Instant now) {
   Wire& wire = *find(id);
-  const bool flips = flips_ && luck_.once_in(300);
+  const bool flips = flips_ && random_.once_in(300);
   if ((flips || std::exchange(flips_next_, false)) && !bytes.empty()) {
-    char& one = bytes[luck_.below(bytes.size())];
-    one = static_cast<char>(one ^ (1 << luck_.below(8)));
+    char& one = bytes[random_.below(bytes.size())];
+    one = static_cast<char>(one ^ (1 << random_.below(8)));
   }
   std::vector<Frame> frames;
   const auto received = wire.channels[to]->receive(

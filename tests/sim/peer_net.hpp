@@ -9,7 +9,7 @@
 #include "base/time.hpp"
 #include "replication/channel.hpp"
 #include "replication/protocol.hpp"
-#include "tests/sim/luck.hpp"
+#include "tests/sim/seeded_random.hpp"
 
 #include <array>
 #include <cstddef>
@@ -46,7 +46,7 @@ class PeerNet {
     bool channels = false;
   };
 
-  PeerNet(Luck& luck, Weather weather, std::array<Handlers, 2> handlers);
+  PeerNet(SeededRandom& random, Weather weather, std::array<Handlers, 2> handlers);
 
   void dial(NodeIndex from, Instant now);
   [[nodiscard]] bool is_dialling(NodeIndex node) const { return !dials_[node].is_never(); }
@@ -106,7 +106,7 @@ class PeerNet {
   [[nodiscard]] Instant due_of(const Wire& wire, NodeIndex towards) const;
   void forget_gone();
 
-  Luck& luck_;
+  SeededRandom& random_;
   const Weather weather_;
   const std::array<Handlers, 2> handlers_;
   std::vector<std::unique_ptr<Wire>> wires_;

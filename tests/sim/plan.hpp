@@ -7,7 +7,7 @@
 #include "base/time.hpp"
 #include "config/config.hpp"
 #include "mqtt/packet.hpp"
-#include "tests/sim/luck.hpp"
+#include "tests/sim/seeded_random.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -41,6 +41,6 @@ struct Plan {
   Milliseconds step_max{};    // The maximum delay between two steps.
 };
 
-Plan plan_for(Luck& luck);
+Plan plan_for(SeededRandom& random);
 
 }  // namespace tandemq::sim

@@ -144,7 +144,7 @@ class Plant {
     world().beats->heal(now);
     world().beats->set_lost_once_in(is_lossy_ ? 10 : UINT32_MAX);
     // Without datagrams, a retransmission can hold up the heartbeats for longer than the timeout.
-    if (is_lossy_ && !has_beats) world().judge.permit_idle_term();
+    if (is_lossy_ && !has_beats) world().checker.permit_idle_term();
     world().ping_lost_once_in = is_lossy_ ? 10 : 0;
     for (const NodeIndex index : {kA, kB}) {
       if (!has_beats) world().beats->cut(index, Instant::never());
@@ -213,9 +213,9 @@ class Plant {
   void expect_service(Milliseconds limit) {
     stage_.pass(kFaultTakesEffect);
     if (!owes_service(kA) && !owes_service(kB)) return;
-    const Position before = world().judge.last_acknowledged();
+    const Position before = world().checker.last_acknowledged();
     const auto acknowledges = [&](NodeIndex index) {
-      const Position& released = world().judge.last_acknowledged();
+      const Position& released = world().checker.last_acknowledged();
       return is_fit(index) && stage_.leads(index) && released != before &&
              released.term == node(index).end().term;
     };

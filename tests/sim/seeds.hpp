@@ -2,7 +2,7 @@
 // test case, in the suite "slow", runs the others.
 #pragma once
 
-#include "tests/sim/luck.hpp"
+#include "tests/sim/seeded_random.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -30,7 +30,7 @@ void SimBridge::cut() {
   for (Link* const link :
        {std::exchange(link_here_, nullptr), std::exchange(link_there_, nullptr)}) {
     if (link == nullptr) continue;
-    link->up.resize(luck_.below(link->up.size() + 1));
+    link->up.resize(random_.below(link->up.size() + 1));
     link->left = true;
   }
 }
@@ -44,10 +44,10 @@ void SimBridge::lose_session(Instant now) {
 }
 
 void SimBridge::act(Instant now, bool all) {
-  if (!protocol_ && !all && !luck_.once_in(3)) return;
+  if (!protocol_ && !all && !random_.once_in(3)) return;
   if (!protocol_) begin(now);
-  if (!all && luck_.once_in(60)) return cut();
-  const std::size_t count = all ? SIZE_MAX : 1 + luck_.below(8);
+  if (!all && random_.once_in(60)) return cut();
+  const std::size_t count = all ? SIZE_MAX : 1 + random_.below(8);
   take(link_there_, true, count, now);
   if (link_here_ != nullptr) take(link_here_, false, count, now);
   protocol_->tick(now);

@@ -7,7 +7,7 @@
 #include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_suspects.hpp"
 #include "tests/sim/far_side.hpp"
-#include "tests/sim/luck.hpp"
+#include "tests/sim/seeded_random.hpp"
 #include "tests/sim/site.hpp"
 
 #include <cstddef>
@@ -31,13 +31,13 @@ enum class BridgeFault : std::uint8_t {
 class SimBridge {
  public:
   // With `far`, the remote packets pass through it, and the bridge learns from each connection.
-  SimBridge(BridgeSettings settings, Site& here, Site& there, BridgeFault fault, Luck& luck,
-            FarSide* far = nullptr)
+  SimBridge(BridgeSettings settings, Site& here, Site& there, BridgeFault fault,
+            SeededRandom& random, FarSide* far = nullptr)
       : settings_(std::move(settings)),
         here_(here),
         there_(there),
         fault_(fault),
-        luck_(luck),
+        random_(random),
         far_(far) {}
 
   // Connects if it is not connected, and hands some packets over, or all.
@@ -62,7 +62,7 @@ class SimBridge {
   Site& here_;
   Site& there_;
   const BridgeFault fault_;
-  Luck& luck_;
+  SeededRandom& random_;
   FarSide* const far_;
   BridgeAttempts attempts_{settings_};
   BridgeSuspects suspects_{settings_.max_inflight};

@@ -11,8 +11,8 @@ constexpr int kSettlingMax = 3'000;  // Rounds; a run needs some dozens.
 }  // namespace
 
 Simulation::Simulation(std::uint64_t seed, Fault fault, std::ostream* story)
-    : luck_(seed),
-      plan_(plan_for(luck_)),
+    : random_(seed),
+      plan_(plan_for(random_)),
       fault_(fault),
       story_(story),
       access_(std::make_shared<const Access>(Policy{Anonymous::everywhere, {}, {}})) {
@@ -23,7 +23,7 @@ Simulation::Simulation(std::uint64_t seed, Fault fault, std::ostream* story)
     const std::size_t reader =
         role.shares ? group
                     : ledger_.add_reader({role.id, role.qos, role.durable, false, role.filters});
-    clients_.emplace_back(role, reader, plan_.config.limits.receive_maximum, luck_, ledger_,
+    clients_.emplace_back(role, reader, plan_.config.limits.receive_maximum, random_, ledger_,
                           SimClient::Callbacks{[this] { return &front_->open(); }, story_});
   }
 }
@@ -35,7 +35,7 @@ Outcome Simulation::run() {
     step();
   }
   if (!found()) settle();
-  if (!found()) ledger_.judge();
+  if (!found()) ledger_.verify();
   if (!found()) lose_power();  // The end of the run is the last proof of the log.
   outcome_.findings = ledger_.findings();
   outcome_.messages = ledger_.message_count();
@@ -47,18 +47,18 @@ Outcome Simulation::run() {
 
 void Simulation::step() {
   if (story_ != nullptr) *story_ << "-- step " << outcome_.step << ", at " << now_.ms << " ms\n";
-  const Milliseconds pause = luck_.below(luck_.once_in(40) ? 20'000ms : plan_.step_max);
+  const Milliseconds pause = random_.below(random_.once_in(40) ? 20'000ms : plan_.step_max);
   advance(now_ + pause);
   if (broken_) return;
   for (SimClient& client : clients_)
-    if (luck_.below(3) != 0) client.act(now_, false);
+    if (random_.below(3) != 0) client.act(now_, false);
   for (const auto& link : front_->links())
-    if (luck_.below(3) != 0) Front::feed(*primary_, *link, 1 + luck_.below(6), now_);
+    if (random_.below(3) != 0) Front::feed(*primary_, *link, 1 + random_.below(6), now_);
   finish_batch();
   may_lose_power();
   if (broken_) return;
   for (SimClient& client : clients_)
-    if (luck_.below(3) != 0) drain(client, 1 + luck_.below(8));
+    if (random_.below(3) != 0) drain(client, 1 + random_.below(8));
   front_->forget_gone();
 }
 
@@ -131,7 +131,7 @@ void Simulation::finish_batch() {
 
 void Simulation::draw_next_loss() {
   // Often enough it fails again at once, while the node still finds its feet.
-  events_to_loss_ = 1 + luck_.below(luck_.once_in(3) ? 8 : 400);
+  events_to_loss_ = 1 + random_.below(random_.once_in(3) ? 8 : 400);
 }
 
 void Simulation::may_lose_power() {
@@ -146,20 +146,20 @@ void Simulation::lose_power() {
   for (SimClient& client : clients_) {
     if (client.link() == nullptr) continue;
     // What had come as far as the client's side of the network arrives.
-    if (luck_.once_in(2)) drain(client, luck_.below(client.link()->down.size() + 1));
+    if (random_.once_in(2)) drain(client, random_.below(client.link()->down.size() + 1));
     if (client.link() != nullptr) client.fail(now_);
   }
   front_.reset();
   if (reader_) outcome_.bodies_read += reader_->bodies_read();
   reader_.reset();
   const std::size_t unsynced = store_.unsynced();
-  const std::size_t survivors = luck_.below(unsynced + 1);
+  const std::size_t survivors = random_.below(unsynced + 1);
   store_.lose_power(survivors);
   if (story_ != nullptr)
     *story_ << "-- the power fails: " << survivors << " of " << unsynced
             << " writes survive, the log ends at " << store_.last_lsn() << ", committed was "
             << told_ << ", sealed " << records_.size() << '\n';
-  now_ += luck_.below(luck_.once_in(5) ? 10'000ms : 200ms);
+  now_ += random_.below(random_.once_in(5) ? 10'000ms : 200ms);
   start();
 }
 
@@ -214,8 +214,8 @@ void Simulation::adopt(const Recovery& recovery) {
   store_.sync();
   told_ = record->position.lsn;
   primary_->committed(told_);
-  writer_.emplace(store_, luck_, fault_, plan_.config.store.log_keep_bytes, plan_.writer_lag);
-  reader_.emplace(store_, luck_);
+  writer_.emplace(store_, random_, fault_, plan_.config.store.log_keep_bytes, plan_.writer_lag);
+  reader_.emplace(store_, random_);
   front_.emplace();
   draw_next_loss();
   finish_batch();

@@ -9,8 +9,8 @@
 #include "tests/sim/client.hpp"
 #include "tests/sim/front.hpp"
 #include "tests/sim/ledger.hpp"
-#include "tests/sim/luck.hpp"
 #include "tests/sim/plan.hpp"
+#include "tests/sim/seeded_random.hpp"
 #include "tests/sim/slow_reader.hpp"
 #include "tests/sim/slow_writer.hpp"
 #include "tests/store/memory_store.hpp"
@@ -64,7 +64,7 @@ class Simulation {
     return broken_ || (fault_ == Fault::none && !ledger_.findings().empty());
   }
 
-  Luck luck_;
+  SeededRandom random_;
   const Plan plan_;
   const Fault fault_;
   std::ostream* const story_;

@@ -7,15 +7,15 @@
 
 namespace tandemq::sim {
 
-Site::Site(std::uint8_t number, Luck& luck, bool hasty)
+Site::Site(std::uint8_t number, SeededRandom& random, bool hasty)
     : number_(number),
-      luck_(luck),
+      random_(random),
       hasty_(hasty),
       access_(std::make_shared<const Access>(Policy{Anonymous::everywhere, {}, {}})),
       term_{0, number} {
   config_.mqtt.sys_interval = 0s;
   config_.trust_rules = {*parse_trust_rule("bridge address 192.0.2.1")};
-  config_.limits.max_inflight = static_cast<std::uint16_t>(1 + luck.below(8));
+  config_.limits.max_inflight = static_cast<std::uint16_t>(1 + random.below(8));
 }
 
 Link& Site::open(bool of_own_bridge) {
@@ -28,8 +28,8 @@ Link& Site::open(bool of_own_bridge) {
 
 void Site::run(Instant now, bool all) {
   for (const auto& link : front_->links())
-    if (all || luck_.below(3) != 0)
-      Front::feed(*primary_, *link, all ? Front::kAll : 1 + luck_.below(8), now);
+    if (all || random_.below(3) != 0)
+      Front::feed(*primary_, *link, all ? Front::kAll : 1 + random_.below(8), now);
   finish(now, all);
   front_->forget_gone();
 }
@@ -38,7 +38,7 @@ void Site::finish(Instant now, bool all) {
   if (primary_->next_due() <= now) primary_->tick(now);
   if (auto record = primary_->seal(now, all)) records_.push_back(std::move(*record));
   const Lsn rest = records_.size() - committed_;
-  if (!hasty_) committed_ += all ? rest : luck_.below(rest + 1);
+  if (!hasty_) committed_ += all ? rest : random_.below(rest + 1);
   primary_->committed(hasty_ ? records_.size() : committed_);
   if (primary_->take_tables()) primary_->tables_written();  // The whole log is kept.
   for (Outputs& outputs : primary_->take_outputs()) front_->execute(outputs);
@@ -46,7 +46,7 @@ void Site::finish(Instant now, bool all) {
 
 void Site::fail_over(Instant now) {
   const Lsn open = records_.size() - committed_;
-  records_.resize(records_.size() - luck_.below(open + 1));
+  records_.resize(records_.size() - random_.below(open + 1));
   committed_ = records_.size();
   lead(now);
 }

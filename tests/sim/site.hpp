@@ -6,7 +6,7 @@
 
 #include "core/primary.hpp"
 #include "tests/sim/front.hpp"
-#include "tests/sim/luck.hpp"
+#include "tests/sim/seeded_random.hpp"
 
 #include <array>
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace tandemq::sim {
 class Site {
  public:
   // `number`: of the site. `hasty`: a fault, it says that records are committed when they are not.
-  Site(std::uint8_t number, Luck& luck, bool hasty);
+  Site(std::uint8_t number, SeededRandom& random, bool hasty);
 
   Link& open(bool of_own_bridge);
   // Takes some of what has come, or all, and commits some of the records, or all.
@@ -37,7 +37,7 @@ class Site {
   void lead(Instant now);
 
   const std::uint8_t number_;
-  Luck& luck_;
+  SeededRandom& random_;
   const bool hasty_;
   Config config_;
   std::shared_ptr<const Access> access_;

@@ -5,7 +5,7 @@
 namespace tandemq::sim {
 
 void SlowReader::ask(BodyRequest&& request, Instant now) {
-  readings_.push_back({std::move(request), now + luck_.below(20ms), std::nullopt});
+  readings_.push_back({std::move(request), now + random_.below(20ms), std::nullopt});
 }
 
 Instant SlowReader::next_due() const {
@@ -20,7 +20,7 @@ bool SlowReader::act(Primary& primary, Instant now) {
     return true;
   }
   reading.read = read_bodies(store_, reading.request.ids);
-  reading.due = now + luck_.below(20ms);
+  reading.due = now + random_.below(20ms);
   bodies_read_ += reading.read->bodies.size();
   return false;
 }

@@ -5,7 +5,7 @@
 
 #include "core/primary.hpp"
 #include "store/bodies.hpp"
-#include "tests/sim/luck.hpp"
+#include "tests/sim/seeded_random.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -15,7 +15,7 @@ namespace tandemq::sim {
 
 class SlowReader {
  public:
-  SlowReader(const Store& store, Luck& luck) : store_(store), luck_(luck) {}
+  SlowReader(const Store& store, SeededRandom& random) : store_(store), random_(random) {}
 
   void ask(BodyRequest&& request, Instant now);
   [[nodiscard]] Instant next_due() const;
@@ -32,7 +32,7 @@ class SlowReader {
   };
 
   const Store& store_;
-  Luck& luck_;
+  SeededRandom& random_;
   std::deque<Reading> readings_;
   std::uint64_t bodies_read_ = 0;
 };

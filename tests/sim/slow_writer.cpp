@@ -40,7 +40,7 @@ void SlowWriter::set_lag(Milliseconds lag, Instant now) {
 }
 
 void SlowWriter::wake(Instant now) {
-  due_ = now + luck_.below(luck_.once_in(30) ? 20 * lag_ : lag_);
+  due_ = now + random_.below(random_.once_in(30) ? 20 * lag_ : lag_);
 }
 
 SlowWriter::Report SlowWriter::act(Instant now) {
@@ -60,15 +60,15 @@ SlowWriter::Report SlowWriter::act(Instant now) {
       if (group_.empty()) stage_ = Stage::sync;
       break;
     case Stage::sync:
-      if (flushes_ ? last_taken_ != 0 || flushed_ != written_ || luck_.once_in(4)
-                   : luck_.once_in(6))
+      if (flushes_ ? last_taken_ != 0 || flushed_ != written_ || random_.once_in(4)
+                   : random_.once_in(6))
         sync();
       stage_ = Stage::report_log;
       break;
     case Stage::report_log:
       if (!commits_early()) report = report_log();
       stage_ = Stage::report_tables;
-      if (!luck_.once_in(2)) break;
+      if (!random_.once_in(2)) break;
       [[fallthrough]];  // Both in one wake-up of the core.
     case Stage::report_tables:
       report.tables_written = std::exchange(wrote_tables_, false);
@@ -86,7 +86,7 @@ SlowWriter::Report SlowWriter::act(Instant now) {
 void SlowWriter::gather() {
   last_taken_ = 0;
   if (queue_.empty()) return;
-  for (std::size_t n = 1 + luck_.below(queue_.size()); n > 0; --n) {
+  for (std::size_t n = 1 + random_.below(queue_.size()); n > 0; --n) {
     if (const auto* record = std::get_if<Record>(&queue_.front()))
       last_taken_ = record->position.lsn;
     group_.push_back(std::move(queue_.front()));
@@ -115,7 +115,7 @@ void SlowWriter::write_next() {
   while (!group_.empty() && std::holds_alternative<Record>(group_.front())) {
     records.push_back(std::move(std::get<Record>(group_.front())));
     group_.pop_front();
-    if (luck_.once_in(3)) break;
+    if (random_.once_in(3)) break;
   }
   store_.append(records);
   written_ = std::max(written_, records.back().position.lsn);
@@ -146,7 +146,7 @@ void SlowWriter::trim() {
   const Lsn first = store_.first_lsn();
   const Lsn kept = store_.tables_flushed_lsn();
   if (store_.log_bytes() <= log_keep_bytes_ || kept <= first) return;
-  Lsn before = first + luck_.below(kept - first + 1);
+  Lsn before = first + random_.below(kept - first + 1);
   if (followed_ && store_.log_bytes() <= followed_bytes_max_())
     before = std::min(before, followed_());
   if (before > first) store_.trim(before);

@@ -1,11 +1,11 @@
 // SlowWriter: the writer thread (core/committer) in virtual time. It does one thing at a time, a
 // write, a sync, a report or a trim, and each takes a while, so that the power may fail between any
-// two. With a Fault it is a wrong one: the judges must notice.
+// two. With a Fault it is a wrong one: the checkers must notice.
 // Owned by one Simulation; ends with the power.
 #pragma once
 
 #include "base/time.hpp"
-#include "tests/sim/luck.hpp"
+#include "tests/sim/seeded_random.hpp"
 #include "tests/store/memory_store.hpp"
 
 #include <cstdint>
@@ -37,10 +37,10 @@ class SlowWriter {
     bool tables_written = false;
   };
 
-  SlowWriter(MemoryStore& store, Luck& luck, Fault fault, std::uint64_t log_keep_bytes,
+  SlowWriter(MemoryStore& store, SeededRandom& random, Fault fault, std::uint64_t log_keep_bytes,
              Milliseconds lag)
       : store_(store),
-        luck_(luck),
+        random_(random),
         fault_(fault),
         log_keep_bytes_(log_keep_bytes),
         lag_(lag),
@@ -85,7 +85,7 @@ class SlowWriter {
   }
 
   MemoryStore& store_;
-  Luck& luck_;
+  SeededRandom& random_;
   const Fault fault_;
   const std::uint64_t log_keep_bytes_;
   Milliseconds lag_;

@@ -78,7 +78,7 @@ class Split {
   [[nodiscard]] PairWorld& world() const { return stage_.parts().world; }
   [[nodiscard]] PairNode& node(NodeIndex index) const { return stage_.parts().nodes[index]; }
   [[nodiscard]] NodeIndex primary() const { return stage_.leads(kA) ? kA : kB; }
-  [[nodiscard]] bool has_failed() const { return !stage_.parts().judge.findings().empty(); }
+  [[nodiscard]] bool has_failed() const { return !stage_.parts().checker.findings().empty(); }
   [[nodiscard]] std::string data_dir(NodeIndex index) const {
     return directory_ + "/" + PairWorld::name_of(index);
   }
@@ -89,7 +89,7 @@ class Split {
     return diverged_problems(data(index))["open"];
   }
   void require(const Result<void>& done) {
-    if (!done) stage_.parts().judge.find(done.error().text);
+    if (!done) stage_.parts().checker.find(done.error().text);
   }
 
   // ---------------------------------------------------------------- the split
@@ -155,7 +155,7 @@ class Split {
     if (loser.store().first_lsn() > fork + 1) {
       ++coverage_.trimmed_tails;
       require(make_private_directory(diverged_store_path(data(index).directory, end)));
-      stage_.parts().judge.exported(index, end, fork + 1);
+      stage_.parts().checker.exported(index, end, fork + 1);
     }
     const auto path =
         set_tail_aside(data_dir(index), world().plan.plan.config,

@@ -1,6 +1,6 @@
 #include "admin/handlers/client_filter.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <string>
 #include <utility>
@@ -9,48 +9,49 @@ namespace tandemq {
 namespace {
 
 // The client ids that these arguments of `clients list` choose.
-std::string chosen(Lab& lab, const Json& arguments) {
+std::string chosen(Fixture& fixture, const Json& arguments) {
   const auto filter = ClientFilter::from(arguments);
   REQUIRE(filter.has_value());
   std::string names;
   SessionCursor cursor;
-  for (const ClientReport& one : list_clients(lab.context(), cursor))
-    if (filter->accepts(lab.context(), one, lab.now)) names += one.client_id + " ";
+  for (const ClientReport& one : list_clients(fixture.context(), cursor))
+    if (filter->accepts(fixture.context(), one, fixture.now)) names += one.client_id + " ";
   return names;
 }
 
 }  // namespace
 
 TEST_CASE("clients are chosen by address, topic, will and silence") {
-  Lab lab;
+  Fixture fixture;
   for (const auto& [client_id, address] :
        {std::pair("a", "192.0.2.1:5"), std::pair("b", "192.0.2.10:5")}) {
     Origin origin;
     origin.address = address;
-    lab.open(std::move(origin)).send(v5(client_id));
+    fixture.open(std::move(origin)).send(v5(client_id));
   }
-  lab.advance(60s);
-  Client& talker = lab.join(v5("c"));
+  fixture.advance(60s);
+  Client& talker = fixture.join(v5("c"));
   talker.subscribe("hall/#", 1);
-  CHECK(chosen(lab, Json::object()) == "a b c ");
-  CHECK(chosen(lab, {{"address", "192.0.2.1"}}) == "a ");
-  CHECK(chosen(lab, {{"address", "192.0.2."}}) == "a b ");
-  CHECK(chosen(lab, {{"address", "192.0.2.8/29"}}) == "b ");
+  CHECK(chosen(fixture, Json::object()) == "a b c ");
+  CHECK(chosen(fixture, {{"address", "192.0.2.1"}}) == "a ");
+  CHECK(chosen(fixture, {{"address", "192.0.2."}}) == "a b ");
+  CHECK(chosen(fixture, {{"address", "192.0.2.8/29"}}) == "b ");
   CHECK_FALSE(ClientFilter::from({{"address", "192.0.2"}}).has_value());
-  CHECK(chosen(lab, {{"topic", "hall/3/temp"}}) == "c ");
-  CHECK(chosen(lab, {{"idle", "30s"}}) == "a b ");
-  CHECK(chosen(lab, {{"user", "x"}}).empty());
+  CHECK(chosen(fixture, {{"topic", "hall/3/temp"}}) == "c ");
+  CHECK(chosen(fixture, {{"idle", "30s"}}) == "a b ");
+  CHECK(chosen(fixture, {{"user", "x"}}).empty());
   CHECK_FALSE(ClientFilter::from({{"idle", "soon"}}).has_value());
   CHECK_FALSE(ClientFilter::from({{"topic", "hall/#"}}).has_value());
 }
 
 TEST_CASE("a client that sends something while the list is made is in it") {
-  Lab lab;
-  Client& busy = lab.join(v5("busy"));
-  const Instant begun = lab.now;
-  lab.advance(1ms);
+  Fixture fixture;
+  Client& busy = fixture.join(v5("busy"));
+  const Instant begun = fixture.now;
+  fixture.advance(1ms);
   busy.publish("t", "x");
-  CHECK(ClientFilter().accepts(lab.context(), *inspect_client(lab.context(), "busy"), begun));
+  CHECK(
+      ClientFilter().accepts(fixture.context(), *inspect_client(fixture.context(), "busy"), begun));
 }
 
 TEST_CASE("the largest rows are kept, and the largest is first") {

@@ -1,25 +1,25 @@
 #include "broker/bridging/bridge_retained.hpp"
 
 #include "broker/operate.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 using namespace tandemq;
 
 TEST_CASE("while a bridge is down, the latest retained change of each topic waits, with QoS 1") {
-  Lab lab;
+  Fixture fixture;
   {
-    Step step(lab.context(), lab.now, lab.primary().effects());
+    Step step(fixture.context(), fixture.now, fixture.primary().effects());
     step.apply(BridgeSet{"west", "[west]\n"});
     prepare_session(step, "$bridge/west", {{"state/#", mqtt::QoS::at_most_once, true, true, 0}});
   }
-  lab.settle();
-  Client& device = lab.join(v5("device"));
+  fixture.settle();
+  Client& device = fixture.join(v5("device"));
   for (const char* value : {"1", "2", "3"}) device.publish(retained("state/a", value));
   device.publish(retained("state/b", "1"));
   device.publish(retained("state/b", ""));
   device.publish("state/c", "not retained");
-  lab.restart();
-  const Outgoing& queue = lab.state().find_session("$bridge/west")->outgoing;
+  fixture.restart();
+  const Outgoing& queue = fixture.state().find_session("$bridge/west")->outgoing;
   REQUIRE(queue.size() == 2);
   CHECK(queue[0].message()->payload == "3");
   CHECK(queue[0].qos == mqtt::QoS::at_least_once);

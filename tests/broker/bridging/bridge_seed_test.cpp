@@ -2,13 +2,13 @@
 
 #include "broker/operate.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 using namespace tandemq;
 
 TEST_CASE("a bridge gets the retained messages that the other site lacks") {
-  Lab lab;
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Fixture fixture;
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   for (const char* topic : {"t/1", "t/2", "u"}) {
     Message message;
     message.topic = topic;
@@ -20,17 +20,17 @@ TEST_CASE("a bridge gets the retained messages that the other site lacks") {
   TopicCursor cursor;
   Seeding seeding{{"t/1", "t/3"}};
   while (!cursor.done) seed_bridge(step, "$bridge/west", "t/#", cursor, seeding);
-  lab.settle();
+  fixture.settle();
   CHECK(seeding.common_topics == std::set<std::string>{"t/1"});
-  const Outgoing& queue = lab.state().find_session("$bridge/west")->outgoing;
+  const Outgoing& queue = fixture.state().find_session("$bridge/west")->outgoing;
   REQUIRE(queue.size() == 1);
   CHECK(queue[0].message()->topic == "t/2");
   CHECK(queue[0].retain);
 }
 
 TEST_CASE("a retained message that waits for the other site, or came from it, is not queued") {
-  Lab lab;
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Fixture fixture;
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   prepare_session(step, "$bridge/west", {{"t/waits", mqtt::QoS::at_least_once, true, true, 0}});
   for (const std::string topic : {"t/waits", "t/theirs", "t/ours"}) {
     Message message;
@@ -45,8 +45,8 @@ TEST_CASE("a retained message that waits for the other site, or came from it, is
   for (const char* filter : {"t/#", "t/+"})
     for (TopicCursor cursor; !cursor.done;)
       seed_bridge(step, "$bridge/west", filter, cursor, seeding);
-  lab.settle();
-  const Outgoing& queue = lab.state().find_session("$bridge/west")->outgoing;
+  fixture.settle();
+  const Outgoing& queue = fixture.state().find_session("$bridge/west")->outgoing;
   REQUIRE(queue.size() == 2);
   CHECK(queue[1].message()->topic == "t/ours");
 }

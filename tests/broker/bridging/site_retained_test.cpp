@@ -2,14 +2,14 @@
 
 #include "broker/operate.hpp"
 #include "mqtt/via.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 using namespace tandemq;
 
 namespace {
 
 struct TwoWays {
-  TwoWays() : bridge(lab.join_trusted(hello())), device(lab.join(v5("device"))) {}
+  TwoWays() : bridge(fixture.join_trusted(hello())), device(fixture.join(v5("device"))) {}
 
   static mqtt::Connect hello() {
     mqtt::Connect connect = v5("bridge", 1'000);
@@ -18,12 +18,13 @@ struct TwoWays {
   }
   void from_there(std::string_view payload, Milliseconds later) {
     mqtt::Publish packet = retained("t", payload, 1);
-    packet.properties.add_user(mqtt::kViaProperty, mqtt::first_via((lab.now + later).ms, 1, "far"));
+    packet.properties.add_user(mqtt::kViaProperty,
+                               mqtt::first_via((fixture.now + later).ms, 1, "far"));
     CHECK_FALSE(is_error(bridge.publish(std::move(packet))));
   }
-  [[nodiscard]] std::string value() const { return lab.state().find_retained("t")->payload; }
+  [[nodiscard]] std::string value() const { return fixture.state().find_retained("t")->payload; }
 
-  Lab lab;
+  Fixture fixture;
   Client& bridge;
   Client& device;
 };
@@ -54,7 +55,7 @@ TEST_CASE("a retained message is later than the one that it replaces, whatever t
   CHECK(sites.value() == "closed");
   const auto sent = sites.bridge.take<mqtt::Publish>();
   CHECK(mqtt::parse_via(sent.properties.list().back().value)->published_ms >
-        sites.lab.now.ms + 60'000);
+        sites.fixture.now.ms + 60'000);
 }
 
 TEST_CASE("a time far in the future does not keep later retained messages out") {
@@ -80,10 +81,10 @@ TEST_CASE("the clock of a site that only sends does not matter") {
 
 TEST_CASE("a retained message of QoS 0 that misses a bridge is a problem") {
   TwoWays sites;
-  Step step(sites.lab.context(), sites.lab.now, sites.lab.primary().effects());
+  Step step(sites.fixture.context(), sites.fixture.now, sites.fixture.primary().effects());
   prepare_session(step, "$bridge/west", {entry("t", 1)});
-  sites.lab.settle();
-  const Problems& problems = sites.lab.context().telemetry.notes.problems;
+  sites.fixture.settle();
+  const Problems& problems = sites.fixture.context().telemetry.notes.problems;
   sites.device.publish("t", "x");
   CHECK(problems.list().empty());
   sites.device.publish(retained("t", "x"));
@@ -94,9 +95,9 @@ TEST_CASE("a retained message is later than the one that it replaces before a br
   TwoWays sites;
   sites.bridge.subscribe("t", 1);
   sites.from_there("open", 60'000ms);
-  sites.lab.restart();
-  sites.lab.join(v5("device")).publish(retained("t", "closed", 1));
-  const auto sent = sites.lab.join_trusted(TwoWays::hello()).take<mqtt::Publish>();
+  sites.fixture.restart();
+  sites.fixture.join(v5("device")).publish(retained("t", "closed", 1));
+  const auto sent = sites.fixture.join_trusted(TwoWays::hello()).take<mqtt::Publish>();
   CHECK(mqtt::parse_via(sent.properties.list().back().value)->published_ms >
-        sites.lab.now.ms + 60'000);
+        sites.fixture.now.ms + 60'000);
 }

@@ -2,7 +2,7 @@
 
 #include "broker/operate.hpp"
 #include "mqtt/via.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 #include "topic/name.hpp"
 
 using namespace tandemq;
@@ -11,10 +11,10 @@ using mqtt::ReasonCode;
 namespace {
 
 // The bridge of another site.
-Client& join_bridge(Lab& lab, std::string_view name) {
+Client& join_bridge(Fixture& fixture, std::string_view name) {
   mqtt::Connect connect = v5(name, 1'000);
   connect.properties.add_user(mqtt::kBridgeProperty, "1");
-  return lab.join_trusted(std::move(connect));
+  return fixture.join_trusted(std::move(connect));
 }
 
 mqtt::Publish from_far(std::string_view payload, int qos, std::string_view via = "5 1 far") {
@@ -36,40 +36,40 @@ std::string last_via(const mqtt::Publish& packet) {
 }
 
 // Stores a retained message without any check.
-void plant_retained(Lab& lab, const std::string& topic, const std::string& payload,
+void plant_retained(Fixture& fixture, const std::string& topic, const std::string& payload,
                     const std::string& publisher = "", const std::string& via = "") {
   auto planted = std::make_shared<Message>();
-  planted->id = lab.state().next_message_id();
+  planted->id = fixture.state().next_message_id();
   planted->qos = mqtt::QoS::at_least_once;
-  planted->published_at = lab.now;
+  planted->published_at = fixture.now;
   planted->topic = topic;
   planted->payload = payload;
   planted->publisher = publisher;
   if (!via.empty()) planted->via = std::make_shared<const std::string>(via);
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   step.apply(MessageStored{planted});
   step.apply(RetainedSet{planted->id});
-  lab.settle();
+  fixture.settle();
 }
 
 }  // namespace
 
 TEST_CASE("a message that comes by two paths is taken once, also after a restart") {
-  Lab lab;
-  Client& reader = lab.join(v5("reader", 1'000));
+  Fixture fixture;
+  Client& reader = fixture.join(v5("reader", 1'000));
   reader.subscribe("t", 2);
-  Client& one = join_bridge(lab, "one");
-  Client& two = join_bridge(lab, "two");
+  Client& one = join_bridge(fixture, "one");
+  Client& two = join_bridge(fixture, "two");
   for (int qos = 0; qos < 3; ++qos) {
     const std::string via = "5 " + std::to_string(qos) + " far";
     CHECK(one.publish(from_far("x", qos, via)) == ReasonCode::success);
     CHECK(two.publish(from_far("x", qos, via + " near")) == ReasonCode::success);
     CHECK(payloads(reader).size() == 1);
   }
-  CHECK(lab.context().telemetry.counters.messages_repeated == 3);
-  lab.restart();
-  Client& again = lab.join(v5("reader", 1'000));
-  Client& later = join_bridge(lab, "two");
+  CHECK(fixture.context().telemetry.counters.messages_repeated == 3);
+  fixture.restart();
+  Client& again = fixture.join(v5("reader", 1'000));
+  Client& later = join_bridge(fixture, "two");
   later.publish(from_far("x", 1, "5 1 far"));
   later.publish(from_far("x", 2, "5 2 far"));
   CHECK(payloads(again).empty());
@@ -78,39 +78,39 @@ TEST_CASE("a message that comes by two paths is taken once, also after a restart
 }
 
 TEST_CASE("a message that comes back to its site is not taken") {
-  Lab lab;
-  Client& bridge = join_bridge(lab, "one");
+  Fixture fixture;
+  Client& bridge = join_bridge(fixture, "one");
   bridge.subscribe("t", 1);
-  Client& reader = lab.join(v5("reader"));
+  Client& reader = fixture.join(v5("reader"));
   reader.subscribe("t", 1);
-  lab.join(v5("device")).publish("t", "x", 1);
+  fixture.join(v5("device")).publish("t", "x", 1);
   auto sent = bridge.take<mqtt::Publish>();
   bridge.acknowledge(sent);
   CHECK(mqtt::parse_via(last_via(sent)));
   CHECK(payloads(reader).size() == 1);
   sent.dup = false;
-  CHECK(join_bridge(lab, "two").publish(sent) == ReasonCode::success);
+  CHECK(join_bridge(fixture, "two").publish(sent) == ReasonCode::success);
   CHECK(payloads(reader).empty());
 }
 
 TEST_CASE("a site passes a message on with its identity and its own name") {
-  Lab lab;
-  Client& next = join_bridge(lab, "next");
+  Fixture fixture;
+  Client& next = join_bridge(fixture, "next");
   next.subscribe("t", 1);
-  Client& reader = lab.join(v5("reader"));
+  Client& reader = fixture.join(v5("reader"));
   reader.subscribe("t", 1);
-  join_bridge(lab, "one").publish(from_far("x", 1));
+  join_bridge(fixture, "one").publish(from_far("x", 1));
   CHECK(last_via(next.take<mqtt::Publish>()).starts_with("5 1 far "));
   CHECK(reader.take<mqtt::Publish>().properties.empty());  // It pays nothing.
 }
 
 TEST_CASE("QoS 0 has one identity for all bridges, and another one each time") {
-  Lab lab;
-  Client& one = join_bridge(lab, "one");
-  Client& two = join_bridge(lab, "two");
+  Fixture fixture;
+  Client& one = join_bridge(fixture, "one");
+  Client& two = join_bridge(fixture, "two");
   one.subscribe("t");
   two.subscribe("t");
-  Client& device = lab.join(v5("device"));
+  Client& device = fixture.join(v5("device"));
   device.publish("t", "x");
   device.publish("t", "x");
   const std::string first = last_via(one.take<mqtt::Publish>());
@@ -119,17 +119,17 @@ TEST_CASE("QoS 0 has one identity for all bridges, and another one each time") {
 }
 
 TEST_CASE("what a device says of its messages suppresses none of others") {
-  Lab lab;
-  Client& reader = lab.join(v5("reader"));
+  Fixture fixture;
+  Client& reader = fixture.join(v5("reader"));
   reader.subscribe("t", 1);
-  Client& device = lab.join(v5("device"));
+  Client& device = fixture.join(v5("device"));
   device.publish(from_far("x", 1));
   device.publish(from_far("x", 1));
   CHECK(payloads(reader).size() == 2);
   // It claims to be a bridge, and knows the next identity of another site.
-  join_bridge(lab, "liar").publish(from_far("forged", 1));
+  join_bridge(fixture, "liar").publish(from_far("forged", 1));
   CHECK(payloads(reader).size() == 1);
-  join_bridge(lab, "one").publish(from_far("x", 1));
+  join_bridge(fixture, "one").publish(from_far("x", 1));
   CHECK(payloads(reader).size() == 1);
 }
 
@@ -137,28 +137,28 @@ TEST_CASE("a message that had no room is taken when it comes by the other path")
   Config config = quiet();
   config.queue_full.usual = QueueFull::reject;
   config.limits.max_queued_messages = 1;
-  Lab lab(config);
-  lab.join(v5("reader", 1'000)).subscribe("t", 1);
-  Client& one = join_bridge(lab, "one");
-  Client& reader = lab.join(v5("reader", 1'000));
+  Fixture fixture(config);
+  fixture.join(v5("reader", 1'000)).subscribe("t", 1);
+  Client& one = join_bridge(fixture, "one");
+  Client& reader = fixture.join(v5("reader", 1'000));
   reader.disconnect();
   CHECK(one.publish("t", "fills it", 1) == ReasonCode::success);
   CHECK(one.publish(from_far("x", 1)) == ReasonCode::quota_exceeded);
-  Client& back = lab.join(v5("reader", 1'000));
+  Client& back = fixture.join(v5("reader", 1'000));
   CHECK(payloads(back).size() == 1);
   CHECK(one.publish("t", "must not overtake", 2) == ReasonCode::quota_exceeded);
-  CHECK(join_bridge(lab, "two").publish(from_far("x", 1)) == ReasonCode::success);
+  CHECK(join_bridge(fixture, "two").publish(from_far("x", 1)) == ReasonCode::success);
   CHECK(payloads(back).size() == 1);
 }
 
 TEST_CASE("packet ids of a session that the other site has lost are free for the next one") {
-  Lab lab;
-  Client& reader = lab.join(v5("reader", 1'000));
+  Fixture fixture;
+  Client& reader = fixture.join(v5("reader", 1'000));
   reader.subscribe("t", 2);
   Origin origin;
   origin.bridge = true;
   const auto connect = [&](bool new_session) -> Client& {
-    Client& bridge = lab.open(origin);
+    Client& bridge = fixture.open(origin);
     mqtt::Connect packet = v5("$bridge/west", 1'000);
     packet.clean_start = false;
     if (new_session) packet.properties.add_user(mqtt::kNewSessionProperty, "");
@@ -189,94 +189,94 @@ TEST_CASE("a message of a bridge that waits for room is not mistaken for a ring"
   Config config = quiet();
   config.limits.max_queued_messages = 1;
   config.queue_full.usual = QueueFull::block;
-  Lab lab(config);
-  Client& away = lab.join(v5("reader", 1'000));
+  Fixture fixture(config);
+  Client& away = fixture.join(v5("reader", 1'000));
   away.subscribe("t", 1);
   away.lose();
   mqtt::Connect connect = v311("edge", false);
   connect.bridge = true;
-  Client& edge = lab.join_trusted(std::move(connect));
-  join_bridge(lab, "next").subscribe("t", 1);
-  Client& device = lab.join(v5("device"));
+  Client& edge = fixture.join_trusted(std::move(connect));
+  join_bridge(fixture, "next").subscribe("t", 1);
+  Client& device = fixture.join(v5("device"));
   device.publish("t", "on", 1);
   edge.send(message("t", "on", 1, 1));
   for (int attempt = 0; attempt < 500; ++attempt) {
-    lab.context().backpressure.room_made = true;  // As when any other queue shrinks.
+    fixture.context().backpressure.room_made = true;  // As when any other queue shrinks.
     device.publish("other", "x", 1);
   }
-  CHECK(lab.drops(DropReason::bridge_loop) == 0);
-  CHECK(payloads(lab.join(v5("reader", 1'000))).size() == 2);
+  CHECK(fixture.drops(DropReason::bridge_loop) == 0);
+  CHECK(payloads(fixture.join(v5("reader", 1'000))).size() == 2);
 }
 
 TEST_CASE("a ring without MQTT 5 is cut, and a problem names the bridge") {
-  Lab lab;
+  Fixture fixture;
   mqtt::Connect connect = v311("edge", false);
   connect.bridge = true;
-  Client& edge = lab.join_trusted(std::move(connect));
-  Client& next = join_bridge(lab, "next");
+  Client& edge = fixture.join_trusted(std::move(connect));
+  Client& next = join_bridge(fixture, "next");
   next.subscribe("t", 1);
-  lab.join(v5("device")).publish("t", "x", 1);
+  fixture.join(v5("device")).publish("t", "x", 1);
   int rounds = 0;
   for (; rounds < 1'000; ++rounds) {
     if (next.next_acknowledged().empty()) break;
     edge.publish("t", "x", 1);
-    lab.advance(5ms);
+    fixture.advance(5ms);
   }
   CHECK(rounds < 500);
-  CHECK(lab.drops(DropReason::bridge_loop) == 1);
-  const auto problems = lab.context().telemetry.notes.problems.list();
+  CHECK(fixture.drops(DropReason::bridge_loop) == 1);
+  const auto problems = fixture.context().telemetry.notes.problems.list();
   REQUIRE(problems.size() == 1);
   CHECK(problems.front().kind == ProblemKind::bridge_loop);
   CHECK(problems.front().subject == "edge");
 }
 
 TEST_CASE("equal messages of two sites are all taken, also if a sink gets them") {
-  Lab lab;
-  Client& reader = lab.join(v5("reader"));
+  Fixture fixture;
+  Client& reader = fixture.join(v5("reader"));
   reader.subscribe("t", 1);
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   prepare_session(step, std::string(kSinkPrefix) + "db", {entry("t", 1)});
-  lab.settle();
-  Client& one = join_bridge(lab, "one");
-  Client& two = join_bridge(lab, "two");
+  fixture.settle();
+  Client& one = join_bridge(fixture, "one");
+  Client& two = join_bridge(fixture, "two");
   for (int i = 0; i < 300; ++i) {
     (i == 0 ? one : two).publish("t", "1", 2);
     REQUIRE(payloads(reader).size() == 1);
   }
-  CHECK(lab.context().telemetry.notes.problems.list().empty());
+  CHECK(fixture.context().telemetry.notes.problems.list().empty());
 }
 
 TEST_CASE("a restored site has a new name, and its older messages keep their identity") {
-  Lab lab;
-  Client& bridge = join_bridge(lab, "one");
+  Fixture fixture;
+  Client& bridge = join_bridge(fixture, "one");
   bridge.subscribe("t", 1);
-  lab.join(v5("device")).publish("t", "old", 1);
+  fixture.join(v5("device")).publish("t", "old", 1);
   const std::string old_via = last_via(bridge.take<mqtt::Publish>());
-  const std::string old_name = lab.context().sites.own;
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  const std::string old_name = fixture.context().sites.own;
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   rename_site(step, {9, 9, 9});
-  lab.settle();
-  lab.restart();
-  Client& again = join_bridge(lab, "one");
-  const std::string name = lab.context().sites.own;
+  fixture.settle();
+  fixture.restart();
+  Client& again = join_bridge(fixture, "one");
+  const std::string name = fixture.context().sites.own;
   CHECK(name != old_name);
   CHECK(last_via(again.take<mqtt::Publish>()) == old_via + " " + name);
-  lab.join(v5("device")).publish("t", "new", 1);
+  fixture.join(v5("device")).publish("t", "new", 1);
   CHECK(last_via(again.take<mqtt::Publish>()).find(old_name) == std::string::npos);
-  Client& reader = lab.join(v5("reader"));
+  Client& reader = fixture.join(v5("reader"));
   reader.subscribe("t", 1);
   again.publish(from_far("of the original", 1, "5 1 " + old_name));
   CHECK(payloads(reader).size() == 1);
 }
 
 TEST_CASE("a copy that gets a new name sends its older messages under that name alone") {
-  Lab lab;
-  Client& bridge = join_bridge(lab, "one");
-  lab.join(v5("device")).publish(retained("t", "old", 1));
-  const std::string old_name = lab.context().sites.own;
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Fixture fixture;
+  Client& bridge = join_bridge(fixture, "one");
+  fixture.join(v5("device")).publish(retained("t", "old", 1));
+  const std::string old_name = fixture.context().sites.own;
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   rename_site(step, {0, 9, 0xAB}, false);
-  lab.settle();
+  fixture.settle();
   bridge.subscribe("t", 1);
   const std::string via = last_via(bridge.take<mqtt::Publish>());
   CHECK(via.ends_with(" 0009ab0000000000"));
@@ -284,49 +284,49 @@ TEST_CASE("a copy that gets a new name sends its older messages under that name 
 }
 
 TEST_CASE("no client, bridge, will or operator can publish to $bridge/") {
-  Lab lab;
-  Client& bridge = join_bridge(lab, "one");
-  const std::string name = lab.context().sites.own;
-  for (Client* client : {&bridge, &lab.join(v5("device"))})
+  Fixture fixture;
+  Client& bridge = join_bridge(fixture, "one");
+  const std::string name = fixture.context().sites.own;
+  for (Client* client : {&bridge, &fixture.join(v5("device"))})
     CHECK(client->publish(retained("$bridge/site", "x", 1)) == ReasonCode::not_authorized);
-  CHECK(
-      lab.connect(with_will(v5("heir"), will("$bridge/site", "x"))).take<mqtt::Connack>().reason ==
-      ReasonCode::topic_name_invalid);
+  CHECK(fixture.connect(with_will(v5("heir"), will("$bridge/site", "x")))
+            .take<mqtt::Connack>()
+            .reason == ReasonCode::topic_name_invalid);
   Message of_operator;
   of_operator.topic = "$bridge/west/paused";
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   CHECK_FALSE(publish_message(step, of_operator).has_value());
-  lab.restart();
-  join_bridge(lab, "two");
-  CHECK(lab.context().sites.own == name);
-  CHECK(lab.state().retained_topics().size() == 0);
+  fixture.restart();
+  join_bridge(fixture, "two");
+  CHECK(fixture.context().sites.own == name);
+  CHECK(fixture.state().retained_topics().size() == 0);
 }
 
 TEST_CASE("a site name that a client has planted is removed and reported") {
   const std::string overlong(66'000, 'a');
   for (const auto& [name, publisher] :
        {std::pair{overlong, ""}, {"\xff", ""}, {"0123456789abcdef", "device"}}) {
-    Lab lab;
-    plant_retained(lab, "$bridge/site", name, publisher);
-    plant_retained(lab, "t", "x", "", "5 1 " + (name.size() == 16 ? overlong : name));
-    lab.restart();
-    CHECK_FALSE(lab.state().find_retained("$bridge/site"));
-    CHECK(
-        lab.context().telemetry.notes.problems.is_open(ProblemKind::invalid_data, "$bridge/site"));
-    Client& bridge = join_bridge(lab, "one");
+    Fixture fixture;
+    plant_retained(fixture, "$bridge/site", name, publisher);
+    plant_retained(fixture, "t", "x", "", "5 1 " + (name.size() == 16 ? overlong : name));
+    fixture.restart();
+    CHECK_FALSE(fixture.state().find_retained("$bridge/site"));
+    CHECK(fixture.context().telemetry.notes.problems.is_open(ProblemKind::invalid_data,
+                                                             "$bridge/site"));
+    Client& bridge = join_bridge(fixture, "one");
     bridge.subscribe("t", 1);
     const std::string via = last_via(bridge.take<mqtt::Publish>());
     REQUIRE(mqtt::parse_via(via).has_value());
-    CHECK(mqtt::parse_via(via)->sites == lab.context().sites.own);
-    CHECK(lab.context().sites.own != name);
+    CHECK(mqtt::parse_via(via)->sites == fixture.context().sites.own);
+    CHECK(fixture.context().sites.own != name);
   }
 }
 
 TEST_CASE("a site with the name of this one is a problem") {
-  Lab lab;
-  Client& bridge = join_bridge(lab, "copy");
-  const std::string own = lab.context().sites.own;
-  const Problems& problems = lab.context().telemetry.notes.problems;
+  Fixture fixture;
+  Client& bridge = join_bridge(fixture, "copy");
+  const std::string own = fixture.context().sites.own;
+  const Problems& problems = fixture.context().telemetry.notes.problems;
   bridge.publish(from_far("x", 1, "5 1 " + own + " far"));
   CHECK(problems.list().empty());
   bridge.publish(from_far("x", 1, "5 2 " + own));
@@ -334,21 +334,21 @@ TEST_CASE("a site with the name of this one is a problem") {
 }
 
 TEST_CASE("a copy that comes behind many other messages is not taken, with any QoS") {
-  Lab lab;
-  Client& reader = lab.join(v5("reader"));
+  Fixture fixture;
+  Client& reader = fixture.join(v5("reader"));
   reader.subscribe("t", 1);
-  Client& fast = join_bridge(lab, "fast");
+  Client& fast = join_bridge(fixture, "fast");
   for (int qos = 0; qos < 2; ++qos) fast.publish(from_far("x", qos, "5 1 far"));
   fast.publish(from_far("x", 0, "5 2 far"));
   CHECK(payloads(reader).size() == 3);
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   Message other;
   other.via = std::make_shared<const std::string>("5 1 near");
   for (std::uint64_t i = 1; i < 70'000; ++i)
     remember_site_message(step, {i, i * 2'654'435'761U}, other, SessionId::none);
-  Client& slow = join_bridge(lab, "slow");
+  Client& slow = join_bridge(fixture, "slow");
   for (int qos = 0; qos < 2; ++qos) slow.publish(from_far("x", qos, "5 1 far"));
   slow.publish(from_far("x", 0, "5 2 far"));
   CHECK(payloads(reader).empty());
-  CHECK(lab.drops(DropReason::out_of_order) == 2);
+  CHECK(fixture.drops(DropReason::out_of_order) == 2);
 }

@@ -1,7 +1,7 @@
 #include "broker/clients/admission.hpp"
 
 #include "config/listeners/listener_url.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <string>
 
@@ -42,8 +42,8 @@ bool is_put_off(Client& client, mqtt::Connect packet) {
   return client.next() == "closed";
 }
 
-Client& enter(Lab& lab, const std::string& address, mqtt::Connect packet) {
-  Client& client = lab.open(from(address));
+Client& enter(Fixture& fixture, const std::string& address, mqtt::Connect packet) {
+  Client& client = fixture.open(from(address));
   client.send(std::move(packet));
   CHECK(client.take<mqtt::Connack>().reason == ReasonCode::success);
   return client;
@@ -54,13 +54,14 @@ mqtt::Connect of_user(mqtt::Connect packet, const std::string& user) {
   return packet;
 }
 
-std::uint64_t hits(Lab& lab, Limit limit) {
-  return lab.context().telemetry.limit_hits.count(limit);
+std::uint64_t hits(Fixture& fixture, Limit limit) {
+  return fixture.context().telemetry.limit_hits.count(limit);
 }
 
-void memory(Lab& lab, std::uint64_t percent) {
-  lab.primary().broker().check_memory(percent * 1'000, 100'000, lab.now, lab.primary().effects());
-  lab.settle();
+void memory(Fixture& fixture, std::uint64_t percent) {
+  fixture.primary().broker().check_memory(percent * 1'000, 100'000, fixture.now,
+                                          fixture.primary().effects());
+  fixture.settle();
 }
 
 }  // namespace
@@ -172,24 +173,24 @@ TEST_CASE("users are counted by their name, and who has none is not") {
 TEST_CASE("an address may have so many connections, and no more") {
   Config config = quiet();
   config.limits.connections_per_address = 1;
-  Lab lab(config);
-  Client& first = enter(lab, "192.0.2.1", v5("a"));
-  CHECK(refusal(lab.open(from("192.0.2.1")), v5("b")) == ReasonCode::quota_exceeded);
-  CHECK(refusal(lab.open(from("192.0.2.1")), v311("b")) == ReasonCode::server_unavailable);
-  CHECK(hits(lab, Limit::connections_per_address) == 2);
-  enter(lab, "192.0.2.2", v5("c"));
+  Fixture fixture(config);
+  Client& first = enter(fixture, "192.0.2.1", v5("a"));
+  CHECK(refusal(fixture.open(from("192.0.2.1")), v5("b")) == ReasonCode::quota_exceeded);
+  CHECK(refusal(fixture.open(from("192.0.2.1")), v311("b")) == ReasonCode::server_unavailable);
+  CHECK(hits(fixture, Limit::connections_per_address) == 2);
+  enter(fixture, "192.0.2.2", v5("c"));
   first.lose();
-  enter(lab, "192.0.2.1", v5("b"));
+  enter(fixture, "192.0.2.1", v5("b"));
 }
 
 TEST_CASE("of many connections that are too many, those beyond eight are closed at once") {
   Config config = quiet();
   config.limits.connections_per_address = 1;
-  Lab lab(config);
-  enter(lab, "192.0.2.1", v5("a"));
+  Fixture fixture(config);
+  enter(fixture, "192.0.2.1", v5("a"));
   for (std::uint32_t i = 0; i < Admission::kRefusalsMax; ++i)
-    CHECK_FALSE(lab.open(from("192.0.2.1")).closed());
-  Client& beyond = lab.open(from("192.0.2.1"));
+    CHECK_FALSE(fixture.open(from("192.0.2.1")).closed());
+  Client& beyond = fixture.open(from("192.0.2.1"));
   CHECK(beyond.closed());
   CHECK(beyond.why().find("limits.connections_per_address is reached") != std::string::npos);
   CHECK(beyond.next() == "closed");
@@ -198,62 +199,62 @@ TEST_CASE("of many connections that are too many, those beyond eight are closed 
 TEST_CASE("an address that connects too often is refused before its password is looked at") {
   Config config = quiet();
   config.limits.connect_rate_per_address = 2;
-  Lab lab(config);
-  enter(lab, "192.0.2.1", v5("a")).lose();
-  enter(lab, "192.0.2.1", v5("a")).lose();
+  Fixture fixture(config);
+  enter(fixture, "192.0.2.1", v5("a")).lose();
+  enter(fixture, "192.0.2.1", v5("a")).lose();
   mqtt::Connect login = of_user(v5("a"), "nobody");
   login.password = "wrong";
-  CHECK(is_put_off(lab.open(from("192.0.2.1")), std::move(login)));
-  CHECK(is_put_off(lab.open(from("192.0.2.1")), v311("b")));
-  CHECK(hits(lab, Limit::connect_rate_per_address) == 2);
-  enter(lab, "192.0.2.2", v5("c"));
-  lab.advance(500ms);
-  enter(lab, "192.0.2.1", v5("a"));
+  CHECK(is_put_off(fixture.open(from("192.0.2.1")), std::move(login)));
+  CHECK(is_put_off(fixture.open(from("192.0.2.1")), v311("b")));
+  CHECK(hits(fixture, Limit::connect_rate_per_address) == 2);
+  enter(fixture, "192.0.2.2", v5("c"));
+  fixture.advance(500ms);
+  enter(fixture, "192.0.2.1", v5("a"));
 }
 
 TEST_CASE(
     "a user may have so many clients; one that connects again does not stand in its own way") {
   Config config = quiet();
   config.limits.connections_per_user = 2;
-  Lab lab(config);
-  Client& a = enter(lab, "192.0.2.1", of_user(v5("a"), "ann"));
-  enter(lab, "192.0.2.1", of_user(v5("b"), "ann"));
-  CHECK(refusal(lab.open(from("192.0.2.1")), of_user(v5("c"), "ann")) ==
+  Fixture fixture(config);
+  Client& a = enter(fixture, "192.0.2.1", of_user(v5("a"), "ann"));
+  enter(fixture, "192.0.2.1", of_user(v5("b"), "ann"));
+  CHECK(refusal(fixture.open(from("192.0.2.1")), of_user(v5("c"), "ann")) ==
         ReasonCode::quota_exceeded);
-  CHECK(refusal(lab.open(from("192.0.2.1")), of_user(v311("c"), "ann")) ==
+  CHECK(refusal(fixture.open(from("192.0.2.1")), of_user(v311("c"), "ann")) ==
         ReasonCode::server_unavailable);
-  CHECK(hits(lab, Limit::connections_per_user) == 2);
-  enter(lab, "192.0.2.1", of_user(v5("a"), "ann"));
+  CHECK(hits(fixture, Limit::connections_per_user) == 2);
+  enter(fixture, "192.0.2.1", of_user(v5("a"), "ann"));
   CHECK(a.closed());
-  enter(lab, "192.0.2.1", of_user(v5("d"), "bob"));
-  for (const char* nobody : {"e", "f", "g"}) enter(lab, "192.0.2.1", v5(nobody));
-  Client& again = enter(lab, "192.0.2.1", of_user(v5("b"), "ann"));
+  enter(fixture, "192.0.2.1", of_user(v5("d"), "bob"));
+  for (const char* nobody : {"e", "f", "g"}) enter(fixture, "192.0.2.1", v5(nobody));
+  Client& again = enter(fixture, "192.0.2.1", of_user(v5("b"), "ann"));
   again.disconnect();
-  enter(lab, "192.0.2.1", of_user(v5("c"), "ann"));
+  enter(fixture, "192.0.2.1", of_user(v5("c"), "ann"));
 }
 
 TEST_CASE("a reload counts those who are connected") {
   Config config = quiet();
-  Lab lab(config);
-  enter(lab, "192.0.2.1", of_user(v5("a"), "ann"));
+  Fixture fixture(config);
+  enter(fixture, "192.0.2.1", of_user(v5("a"), "ann"));
   config.limits.connections_per_address = 1;
   config.limits.connections_per_user = 1;
-  lab.primary().broker().reload(config, lab.context().policy.access, lab.now,
-                                lab.primary().effects());
-  CHECK(refusal(lab.open(from("192.0.2.1")), v5("b")) == ReasonCode::quota_exceeded);
-  CHECK(refusal(lab.open(from("192.0.2.2")), of_user(v5("b"), "ann")) ==
+  fixture.primary().broker().reload(config, fixture.context().policy.access, fixture.now,
+                                    fixture.primary().effects());
+  CHECK(refusal(fixture.open(from("192.0.2.1")), v5("b")) == ReasonCode::quota_exceeded);
+  CHECK(refusal(fixture.open(from("192.0.2.2")), of_user(v5("b"), "ann")) ==
         ReasonCode::quota_exceeded);
 }
 
 TEST_CASE("a reload without limits lets in a client that was about to be refused") {
   Config config = quiet();
   config.limits.connections_per_address = 1;
-  Lab lab(config);
-  Client& first = enter(lab, "192.0.2.1", v5("a"));
-  Client& second = lab.open(from("192.0.2.1"));
+  Fixture fixture(config);
+  Client& first = enter(fixture, "192.0.2.1", v5("a"));
+  Client& second = fixture.open(from("192.0.2.1"));
   config.limits.connections_per_address = 0;
-  lab.primary().broker().reload(config, lab.context().policy.access, lab.now,
-                                lab.primary().effects());
+  fixture.primary().broker().reload(config, fixture.context().policy.access, fixture.now,
+                                    fixture.primary().effects());
   second.send(v5("a"));
   CHECK(second.take<mqtt::Connack>().reason == ReasonCode::success);
   CHECK(first.closed());
@@ -264,93 +265,93 @@ TEST_CASE(
   Config config = quiet();
   config.limits.max_sessions = 2;
   config.limits.max_will_bytes = 11;
-  Lab lab(config);
-  lab.join(v5("a", 60));
-  lab.join(v5("b", 60)).lose();
-  CHECK(lab.connect(v5("c", 60)).next() == "CONNACK 0x97");
-  CHECK(lab.connect(v5("c")).next() == "CONNACK");
-  CHECK(lab.connect(v5("b", 60)).next() == "CONNACK present");
-  CHECK(hits(lab, Limit::max_sessions) == 1);
-  CHECK(lab.connect(with_will(v5("d"), will("w", "0123456789"))).next() == "CONNACK");
-  CHECK(lab.connect(with_will(v5("d"), will("w", "9876543210"))).next() == "CONNACK");
-  CHECK(lab.connect(with_will(v5("e"), will("w", "x"))).next() == "CONNACK 0x97");
-  CHECK(hits(lab, Limit::max_will_bytes) == 1);
+  Fixture fixture(config);
+  fixture.join(v5("a", 60));
+  fixture.join(v5("b", 60)).lose();
+  CHECK(fixture.connect(v5("c", 60)).next() == "CONNACK 0x97");
+  CHECK(fixture.connect(v5("c")).next() == "CONNACK");
+  CHECK(fixture.connect(v5("b", 60)).next() == "CONNACK present");
+  CHECK(hits(fixture, Limit::max_sessions) == 1);
+  CHECK(fixture.connect(with_will(v5("d"), will("w", "0123456789"))).next() == "CONNACK");
+  CHECK(fixture.connect(with_will(v5("d"), will("w", "9876543210"))).next() == "CONNACK");
+  CHECK(fixture.connect(with_will(v5("e"), will("w", "x"))).next() == "CONNACK 0x97");
+  CHECK(hits(fixture, Limit::max_will_bytes) == 1);
 }
 
 TEST_CASE("the properties of a retained message count toward limits.max_retained_bytes") {
   Config config = quiet();
   config.limits.max_retained_bytes = 20;
-  Lab lab(config);
-  Client& client = lab.join(v5("p"));
+  Fixture fixture(config);
+  Client& client = fixture.join(v5("p"));
   mqtt::Publish packet = retained("t", "1", 1);
   CHECK(client.publish(packet) == ReasonCode::no_matching_subscribers);
   packet.properties.add_user("note", std::string(100, 'x'));
   CHECK(client.publish(packet) == ReasonCode::quota_exceeded);
-  CHECK(lab.state().retained_bytes() == 2);
+  CHECK(fixture.state().retained_bytes() == 2);
 }
 
 TEST_CASE("retained messages have as many bytes as they may; one may take the place of another") {
   Config config = quiet();
   config.limits.max_retained_bytes = 20;
-  Lab lab(config);
-  Client& client = lab.join(v5("p"));
+  Fixture fixture(config);
+  Client& client = fixture.join(v5("p"));
   CHECK(client.publish(retained("t", "123456789", 1)) == ReasonCode::no_matching_subscribers);
   CHECK(client.publish(retained("u", "123456789", 1)) == ReasonCode::no_matching_subscribers);
   CHECK(client.publish(retained("v", "1", 1)) == ReasonCode::quota_exceeded);
   CHECK(client.publish(retained("u", "1234567890", 1)) == ReasonCode::quota_exceeded);
   CHECK(client.publish(retained("u", "987654321", 1)) == ReasonCode::no_matching_subscribers);
   CHECK(client.publish(message("v", "not retained", 1)) == ReasonCode::no_matching_subscribers);
-  CHECK(hits(lab, Limit::max_retained_bytes) == 2);
+  CHECK(hits(fixture, Limit::max_retained_bytes) == 2);
   CHECK(client.publish(retained("u", "", 1)) == ReasonCode::no_matching_subscribers);
   CHECK(client.publish(retained("v", "1", 1)) == ReasonCode::no_matching_subscribers);
-  CHECK(lab.state().retained_bytes() == 12);
+  CHECK(fixture.state().retained_bytes() == 12);
 
-  Client& old = lab.join(v311("o"));
+  Client& old = fixture.join(v311("o"));
   old.send(retained("w", "123456789", 1, 1));
   CHECK(old.closed());
 }
 
 TEST_CASE("who is throttled is not taken for dead") {
-  Lab lab;
+  Fixture fixture;
   mqtt::Connect packet = v5("p");
   packet.keep_alive_s = 10;
-  Client& client = lab.join(std::move(packet));
-  lab.step(Throttled{client.id(), 100s, true});
-  lab.advance(110s);
+  Client& client = fixture.join(std::move(packet));
+  fixture.step(Throttled{client.id(), 100s, true});
+  fixture.advance(110s);
   CHECK_FALSE(client.closed());
-  lab.advance(10s);
+  fixture.advance(10s);
   CHECK(client.closed());
-  CHECK(hits(lab, Limit::byte_rate) == 1);
+  CHECK(hits(fixture, Limit::byte_rate) == 1);
 }
 
 TEST_CASE("when memory is shorter still nobody is let in, and who is here stays") {
-  Lab lab;
-  Client& here = lab.join(v5("here", 1'000));
+  Fixture fixture;
+  Client& here = fixture.join(v5("here", 1'000));
   here.subscribe("t", 1);
-  memory(lab, 91);
-  CHECK(is_put_off(lab.open(), v5("a")));
-  CHECK(is_put_off(lab.open(), v311("a")));
-  CHECK(hits(lab, Limit::memory_connections) == 2);
+  memory(fixture, 91);
+  CHECK(is_put_off(fixture.open(), v5("a")));
+  CHECK(is_put_off(fixture.open(), v311("a")));
+  CHECK(hits(fixture, Limit::memory_connections) == 2);
   CHECK(here.publish("t", "1", 1) == ReasonCode::success);
-  memory(lab, 86);
-  CHECK(is_put_off(lab.open(), v5("a")));
-  memory(lab, 84);
-  lab.join(v5("a"));
+  memory(fixture, 86);
+  CHECK(is_put_off(fixture.open(), v5("a")));
+  memory(fixture, 84);
+  fixture.join(v5("a"));
 }
 
 TEST_CASE("a full broker refuses strangers, and lets in clients that are connected already") {
   Config config = quiet();
   config.limits.max_connections = 2;
-  Lab lab(config);
-  Client& frozen = enter(lab, "192.0.2.1", v5("a", 60));
-  enter(lab, "192.0.2.2", v5("b"));
-  CHECK(refusal(lab.open(from("192.0.2.3")), v5("c")) == ReasonCode::quota_exceeded);
-  CHECK(refusal(lab.open(from("192.0.2.3")), v311("c")) == ReasonCode::server_unavailable);
-  CHECK(hits(lab, Limit::max_connections) == 2);
-  enter(lab, "198.51.100.1", v5("a", 60));
+  Fixture fixture(config);
+  Client& frozen = enter(fixture, "192.0.2.1", v5("a", 60));
+  enter(fixture, "192.0.2.2", v5("b"));
+  CHECK(refusal(fixture.open(from("192.0.2.3")), v5("c")) == ReasonCode::quota_exceeded);
+  CHECK(refusal(fixture.open(from("192.0.2.3")), v311("c")) == ReasonCode::server_unavailable);
+  CHECK(hits(fixture, Limit::max_connections) == 2);
+  enter(fixture, "198.51.100.1", v5("a", 60));
   CHECK(frozen.closed());
-  enter(lab, "198.51.100.2", v5("b")).disconnect();
-  enter(lab, "192.0.2.3", v5("c"));
+  enter(fixture, "198.51.100.2", v5("b")).disconnect();
+  enter(fixture, "192.0.2.3", v5("c"));
 }
 
 TEST_CASE("a listener may be full while others are not") {
@@ -358,9 +359,9 @@ TEST_CASE("a listener may be full while others are not") {
   for (const char* url : {"mqtt://localhost:1?max_connections=1", "mqtt://localhost:2"})
     config.listeners.push_back(parse_listener_url(url).value());
   config.limits.max_connections = 3;
-  Lab lab(config);
+  Fixture fixture(config);
   const auto come = [&](std::uint16_t listener, const std::string& client_id) {
-    Client& client = lab.open(from("192.0.2.1", listener));
+    Client& client = fixture.open(from("192.0.2.1", listener));
     client.send(v5(client_id));
     return client.take<mqtt::Connack>().reason;
   };
@@ -376,20 +377,20 @@ TEST_CASE("a listener may be full while others are not") {
 TEST_CASE("a client takes over its connection although its address has too many") {
   Config config = quiet();
   config.limits.connections_per_address = 1;
-  Lab lab(config);
-  Client& first = enter(lab, "192.0.2.1", v5("a"));
-  Client& second = enter(lab, "192.0.2.1", v5("a"));
+  Fixture fixture(config);
+  Client& first = enter(fixture, "192.0.2.1", v5("a"));
+  Client& second = enter(fixture, "192.0.2.1", v5("a"));
   CHECK(first.closed());
-  CHECK(refusal(lab.open(from("192.0.2.1")), v5("b")) == ReasonCode::quota_exceeded);
-  enter(lab, "192.0.2.2", v5("b"));
+  CHECK(refusal(fixture.open(from("192.0.2.1")), v5("b")) == ReasonCode::quota_exceeded);
+  enter(fixture, "192.0.2.2", v5("b"));
   second.lose();
-  enter(lab, "192.0.2.1", v5("c"));
+  enter(fixture, "192.0.2.1", v5("c"));
 }
 
 TEST_CASE("a client takes over its connection although memory is short") {
-  Lab lab;
-  enter(lab, "192.0.2.1", v5("a"));
-  memory(lab, 95);
-  CHECK(is_put_off(lab.open(from("192.0.2.1")), v5("b")));
-  enter(lab, "192.0.2.1", v5("a"));
+  Fixture fixture;
+  enter(fixture, "192.0.2.1", v5("a"));
+  memory(fixture, 95);
+  CHECK(is_put_off(fixture.open(from("192.0.2.1")), v5("b")));
+  enter(fixture, "192.0.2.1", v5("a"));
 }

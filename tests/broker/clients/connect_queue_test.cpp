@@ -1,6 +1,6 @@
 #include "broker/clients/connect_queue.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <string>
 #include <vector>
@@ -12,20 +12,20 @@ namespace {
 // As many as are served in one go.
 constexpr int kAtOnce = 64;
 
-std::size_t connected(const Lab& lab) {
+std::size_t connected(const Fixture& fixture) {
   std::size_t count = 0;
-  lab.state().for_each_session([&](const Session& session) { count += session.connected(); });
+  fixture.state().for_each_session([&](const Session& session) { count += session.connected(); });
   return count;
 }
 
 // Its client has closed before the broker came to read what it had sent.
-Client& hung_up(Lab& lab, std::vector<mqtt::Packet> packets) {
-  Client& client = lab.open();
-  lab.batch([&] {
-    lab.step(HungUp{client.id()});
+Client& hung_up(Fixture& fixture, std::vector<mqtt::Packet> packets) {
+  Client& client = fixture.open();
+  fixture.batch([&] {
+    fixture.step(HungUp{client.id()});
     for (mqtt::Packet& packet : packets) client.send(std::move(packet));
   });
-  lab.advance(1ms);
+  fixture.advance(1ms);
   return client;
 }
 
@@ -53,80 +53,80 @@ Policy with_ann() {
 }  // namespace
 
 TEST_CASE("of many clients that come at once, those with subscriptions are served first") {
-  Lab lab;
-  Client& dashboard = lab.join(v5("dashboard", 100));
+  Fixture fixture;
+  Client& dashboard = fixture.join(v5("dashboard", 100));
   dashboard.subscribe("#");
   dashboard.lose();
   Client* back = nullptr;
-  lab.batch([&] {
-    for (int i = 0; i < 3 * kAtOnce; ++i) lab.connect(v5("device-" + std::to_string(i)));
-    back = &lab.connect(v5("dashboard", 100));
+  fixture.batch([&] {
+    for (int i = 0; i < 3 * kAtOnce; ++i) fixture.connect(v5("device-" + std::to_string(i)));
+    back = &fixture.connect(v5("dashboard", 100));
   });
-  CHECK(connected(lab) == kAtOnce);
+  CHECK(connected(fixture) == kAtOnce);
   CHECK(back->next().empty());
-  lab.advance(0ms);
-  CHECK(connected(lab) == 2 * kAtOnce);
+  fixture.advance(0ms);
+  CHECK(connected(fixture) == 2 * kAtOnce);
   CHECK_FALSE(back->next().empty());
-  lab.advance(10ms);
-  CHECK(connected(lab) == 3 * kAtOnce + 1);
+  fixture.advance(10ms);
+  CHECK(connected(fixture) == 3 * kAtOnce + 1);
 }
 
 TEST_CASE("the packets of a client that waits for others wait with it") {
-  Lab lab;
-  Client& watch = lab.join(v5("watch"));
+  Fixture fixture;
+  Client& watch = fixture.join(v5("watch"));
   watch.subscribe("t");
   Client* last = nullptr;
-  lab.batch([&] {
-    for (int i = 0; i < 2 * kAtOnce; ++i) lab.connect(v5("device-" + std::to_string(i)));
-    last = &lab.connect(v5("last"));
+  fixture.batch([&] {
+    for (int i = 0; i < 2 * kAtOnce; ++i) fixture.connect(v5("device-" + std::to_string(i)));
+    last = &fixture.connect(v5("last"));
     last->send(message("t", "x"));
   });
   CHECK(watch.next().empty());
-  lab.advance(10ms);
+  fixture.advance(10ms);
   CHECK(watch.next() == "t x");
 }
 
 TEST_CASE("a client that has hung up does not throw out its new connection, and has no will") {
-  Lab lab;
-  Client& watch = lab.join(v5("watch"));
+  Fixture fixture;
+  Client& watch = fixture.join(v5("watch"));
   watch.subscribe("#");
-  Client& alive = lab.join(v5("c"));
-  const Client& ghost = hung_up(lab, sent(with_will(v5("c"), will("w", "dead"))));
+  Client& alive = fixture.join(v5("c"));
+  const Client& ghost = hung_up(fixture, sent(with_will(v5("c"), will("w", "dead"))));
   CHECK(ghost.closed());
   CHECK_FALSE(alive.closed());
-  hung_up(lab, sent(with_will(v5("c"), will("w", "dead")), message("t", "late")));
+  hung_up(fixture, sent(with_will(v5("c"), will("w", "dead")), message("t", "late")));
   CHECK_FALSE(alive.closed());
-  hung_up(lab, sent(with_will(v5("d"), will("w", "dead"))));
+  hung_up(fixture, sent(with_will(v5("d"), will("w", "dead"))));
   CHECK(watch.next().empty());
-  CHECK(lab.state().find_session("d") == nullptr);
+  CHECK(fixture.state().find_session("d") == nullptr);
 }
 
 TEST_CASE("a client that connects, publishes, disconnects and closes at once is served in full") {
-  Lab lab;
-  Client& watch = lab.join(v5("watch"));
+  Fixture fixture;
+  Client& watch = fixture.join(v5("watch"));
   watch.subscribe("#");
-  hung_up(lab, sent(v5("c"), message("t", "1"), mqtt::Disconnect{}));
+  hung_up(fixture, sent(v5("c"), message("t", "1"), mqtt::Disconnect{}));
   CHECK(watch.next() == "t 1");
-  const Client& alive = lab.join(v5("c"));
-  hung_up(lab, sent(v5("c"), message("t", "2"), mqtt::Disconnect{}));
+  const Client& alive = fixture.join(v5("c"));
+  hung_up(fixture, sent(v5("c"), message("t", "2"), mqtt::Disconnect{}));
   CHECK(watch.next() == "t 2");
   CHECK(alive.closed());
 }
 
 TEST_CASE("a client that closes without DISCONNECT has its messages taken, but no will") {
-  Lab lab;
-  Client& watch = lab.join(v5("watch"));
+  Fixture fixture;
+  Client& watch = fixture.join(v5("watch"));
   watch.subscribe("#");
-  hung_up(lab, sent(with_will(v5("c"), will("w", "dead")), message("t", "1"))).lose();
+  hung_up(fixture, sent(with_will(v5("c"), will("w", "dead")), message("t", "1"))).lose();
   CHECK(watch.next() == "t 1");
   CHECK(watch.next().empty());
 }
 
 TEST_CASE("a client that hangs up while its password is checked is not served") {
-  Lab lab(quiet(), with_ann());
-  Client& alive = lab.join(v5("c"));
-  Client& ghost = lab.connect(with_password());
-  lab.step(HungUp{ghost.id()});
+  Fixture fixture(quiet(), with_ann());
+  Client& alive = fixture.join(v5("c"));
+  Client& ghost = fixture.connect(with_password());
+  fixture.step(HungUp{ghost.id()});
   CHECK(ghost.closed());
   CHECK_FALSE(alive.closed());
 }

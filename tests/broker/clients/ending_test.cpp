@@ -1,6 +1,6 @@
 #include "broker/clients/ending.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <string>
 
@@ -14,10 +14,10 @@ constexpr int kMany = 5'000;  // Several pages.
 // A client that is away and has many messages waiting; and others that are there.
 struct Crowded {
   explicit Crowded(std::uint32_t expiry_s = 100) {
-    Client& owner = lab.join(v5("c", expiry_s));
+    Client& owner = fixture.join(v5("c", expiry_s));
     owner.subscribe("t", 1);
     owner.lose();
-    lab.batch([this] {
+    fixture.batch([this] {
       for (int i = 0; i < kMany; ++i) publisher.send(message("t", "x", 1, 1));
     });
     publisher.drain();
@@ -29,37 +29,37 @@ struct Crowded {
     CHECK_FALSE(other.next_acknowledged().empty());
   }
 
-  Lab lab;
-  Client& publisher = lab.join(v5("p"));
-  Client& other = lab.join(v5("o"));
+  Fixture fixture;
+  Client& publisher = fixture.join(v5("p"));
+  Client& other = fixture.join(v5("o"));
 };
 
 }  // namespace
 
 TEST_CASE("[MQTT-3.1.2-4] a long queue ends in pages, and the CONNECT that ends it waits") {
   Crowded crowded;
-  Lab& lab = crowded.lab;
-  Client& again = lab.connect(v5("c", 100, true));
+  Fixture& fixture = crowded.fixture;
+  Client& again = fixture.connect(v5("c", 100, true));
   again.send(mqtt::Subscribe{1, {}, {entry("t", 1)}});
   CHECK(again.next().empty());
   crowded.check_others();
-  CHECK(lab.state().find_session("c")->outgoing.size() > kMany / 2);
-  lab.advance(0ms);
+  CHECK(fixture.state().find_session("c")->outgoing.size() > kMany / 2);
+  fixture.advance(0ms);
   CHECK(again.all() == Lines{"CONNACK", "SUBACK #1 0x01"});
-  CHECK(lab.drops(DropReason::session_ended) == kMany);
-  CHECK(lab.state().message_count() == 0);
+  CHECK(fixture.drops(DropReason::session_ended) == kMany);
+  CHECK(fixture.state().message_count() == 0);
   crowded.publisher.publish("t", "new", 1);
   CHECK(again.next() == "t new q1 #1");
 }
 
 TEST_CASE("clients that wait for the end of one session get it in their order") {
   Crowded crowded;
-  Lab& lab = crowded.lab;
-  Client& first = lab.connect(v5("c", 100, true));
-  Client& gone = lab.connect(v5("c", 100, true));
-  Client& last = lab.connect(v5("c", 100));
+  Fixture& fixture = crowded.fixture;
+  Client& first = fixture.connect(v5("c", 100, true));
+  Client& gone = fixture.connect(v5("c", 100, true));
+  Client& last = fixture.connect(v5("c", 100));
   gone.lose();
-  lab.advance(0ms);
+  fixture.advance(0ms);
   CHECK(first.all() == Lines{"CONNACK", "DISCONNECT 0x8E"});
   CHECK(first.closed());
   CHECK(last.next() == "CONNACK present");
@@ -67,65 +67,65 @@ TEST_CASE("clients that wait for the end of one session get it in their order") 
 
 TEST_CASE("a session with a long queue expires in pages") {
   Crowded crowded(5);
-  Lab& lab = crowded.lab;
-  lab.now += 6s;
-  lab.batch([&lab] { lab.primary().tick(lab.now); });
-  REQUIRE(lab.state().find_session("c") != nullptr);
-  CHECK(lab.state().find_session("c")->filters.empty());
+  Fixture& fixture = crowded.fixture;
+  fixture.now += 6s;
+  fixture.batch([&fixture] { fixture.primary().tick(fixture.now); });
+  REQUIRE(fixture.state().find_session("c") != nullptr);
+  CHECK(fixture.state().find_session("c")->filters.empty());
   crowded.check_others();
   SUBCASE("and is gone at the end") {
-    lab.advance(0ms);
+    fixture.advance(0ms);
   }
   SUBCASE("and its client does not get the rest of it") {
-    Client& late = lab.connect(v5("c", 5));
+    Client& late = fixture.connect(v5("c", 5));
     CHECK(late.next().empty());
-    lab.advance(0ms);
+    fixture.advance(0ms);
     CHECK(late.all() == Lines{"CONNACK"});
     late.disconnect();
-    lab.advance(6s);
+    fixture.advance(6s);
   }
   SUBCASE("and ends also if the process does") {
-    lab.restart();
-    lab.advance(1ms);
+    fixture.restart();
+    fixture.advance(1ms);
   }
-  CHECK(lab.state().find_session("c") == nullptr);
-  CHECK(lab.state().message_count() == 0);
+  CHECK(fixture.state().find_session("c") == nullptr);
+  CHECK(fixture.state().message_count() == 0);
 }
 
 TEST_CASE("a session with many subscriptions ends in pages") {
-  Lab lab;
-  Client& owner = lab.join(v5("c", 5));
-  lab.batch([&owner] {
+  Fixture fixture;
+  Client& owner = fixture.join(v5("c", 5));
+  fixture.batch([&owner] {
     for (int i = 0; i < kMany; ++i)
       owner.send(mqtt::Subscribe{1, {}, {entry("t/" + std::to_string(i))}});
   });
   owner.disconnect();
-  lab.now += 6s;
-  lab.batch([&lab] { lab.primary().tick(lab.now); });
-  CHECK(lab.state().subscriptions().size() > kMany / 2);
-  lab.advance(0ms);
-  CHECK(lab.state().subscriptions().size() == 0);
-  CHECK(lab.state().find_session("c") == nullptr);
+  fixture.now += 6s;
+  fixture.batch([&fixture] { fixture.primary().tick(fixture.now); });
+  CHECK(fixture.state().subscriptions().size() > kMany / 2);
+  fixture.advance(0ms);
+  CHECK(fixture.state().subscriptions().size() == 0);
+  CHECK(fixture.state().find_session("c") == nullptr);
 }
 
 TEST_CASE("a session that must be gone at once is") {
   Crowded crowded;
-  Lab& lab = crowded.lab;
-  lab.batch([&lab] {
-    Step step(lab.context(), lab.now, lab.primary().effects());
-    end_session_at_once(step, lab.state().find_session("c")->id, DropReason::session_ended);
+  Fixture& fixture = crowded.fixture;
+  fixture.batch([&fixture] {
+    Step step(fixture.context(), fixture.now, fixture.primary().effects());
+    end_session_at_once(step, fixture.state().find_session("c")->id, DropReason::session_ended);
   });
-  CHECK(lab.state().find_session("c") == nullptr);
-  CHECK(lab.drops(DropReason::session_ended) == kMany);
+  CHECK(fixture.state().find_session("c") == nullptr);
+  CHECK(fixture.drops(DropReason::session_ended) == kMany);
 }
 
 TEST_CASE("a session that is partly deleted is not resumed on a node whose clock is behind") {
   Crowded crowded;
-  Lab& lab = crowded.lab;
-  lab.connect(v5("c", 100, true));
-  lab.now = lab.now - 5'000ms;
-  lab.restart();
-  Client& again = lab.connect(v5("c", 100));
-  lab.advance(0ms);
+  Fixture& fixture = crowded.fixture;
+  fixture.connect(v5("c", 100, true));
+  fixture.now = fixture.now - 5'000ms;
+  fixture.restart();
+  Client& again = fixture.connect(v5("c", 100));
+  fixture.advance(0ms);
   CHECK_FALSE(again.take<mqtt::Connack>().session_present);
 }

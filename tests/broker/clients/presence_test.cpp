@@ -3,7 +3,7 @@
 #include "base/json.hpp"
 #include "broker/operate.hpp"
 #include "journal/acknowledgements.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <map>
 #include <memory>
@@ -23,26 +23,26 @@ Config with_client_events(bool is_on = true) {
   return config;
 }
 
-void switch_client_events(Lab& lab, bool is_on) {
-  lab.primary().broker().reload(with_client_events(is_on), lab.context().policy.access, lab.now,
-                                lab.primary().effects());
-  lab.settle();
+void switch_client_events(Fixture& fixture, bool is_on) {
+  fixture.primary().broker().reload(with_client_events(is_on), fixture.context().policy.access,
+                                    fixture.now, fixture.primary().effects());
+  fixture.settle();
 }
 
 // A persistent subscriber, which checks that the events of each client id alternate.
 struct PresenceChecker {
-  explicit PresenceChecker(Lab& fixture) : lab(fixture) {
+  explicit PresenceChecker(Fixture& scenario) : fixture(scenario) {
     reconnect();
     client->subscribe(kClientEventFilter, 1);
   }
 
-  void reconnect() { client = &lab.join(v5("checker", 100'000)); }
+  void reconnect() { client = &fixture.join(v5("checker", 100'000)); }
 
   // Acknowledges the new events, and returns them as "id:reason " or "id:connected ".
   std::string read() {
     std::string summary;
     for (auto packets = client->drain(); !packets.empty(); packets = client->drain()) {
-      lab.batch([&] {
+      fixture.batch([&] {
         for (const mqtt::Packet& packet : packets) summary += take(std::get<mqtt::Publish>(packet));
       });
     }
@@ -61,19 +61,19 @@ struct PresenceChecker {
   }
 
   void expect_true_set() {
-    lab.advance(1s);
+    fixture.advance(1s);
     read();
     std::set<std::string> connected;
-    lab.state().for_each_session([&](const Session& session) {
-      if (lab.context().clients.connections.of(session.id) != nullptr)
+    fixture.state().for_each_session([&](const Session& session) {
+      if (fixture.context().clients.connections.of(session.id) != nullptr)
         connected.insert(session.client_id);
     });
     CHECK((online == connected));
-    CHECK(lab.state().entry_group(EntryGroup::presence_notes).snapshot().size() ==
+    CHECK(fixture.state().entry_group(EntryGroup::presence_notes).snapshot().size() ==
           connected.size());
   }
 
-  Lab& lab;
+  Fixture& fixture;
   Client* client = nullptr;
   std::set<std::string> online{"checker"};
   std::string topic;  // The topic of the last event.
@@ -83,61 +83,62 @@ struct PresenceChecker {
 }  // namespace
 
 TEST_CASE("client events are off by default, and a clean session then makes no record") {
-  Lab lab;
-  PresenceChecker checker(lab);
-  const std::size_t records = lab.records().size();
-  lab.join(v5("pump")).disconnect();
-  lab.advance(1s);
+  Fixture fixture;
+  PresenceChecker checker(fixture);
+  const std::size_t records = fixture.records().size();
+  fixture.join(v5("pump")).disconnect();
+  fixture.advance(1s);
   CHECK(checker.read().empty());
-  CHECK(lab.records().size() == records);
+  CHECK(fixture.records().size() == records);
 }
 
 TEST_CASE("client events name the reason, and a takeover ends the old connection first") {
-  Lab lab(with_client_events());
-  PresenceChecker checker(lab);
-  lab.join(v311("a")).disconnect();
-  lab.join(v5("a", 100)).lose();
+  Fixture fixture(with_client_events());
+  PresenceChecker checker(fixture);
+  fixture.join(v311("a")).disconnect();
+  fixture.join(v5("a", 100)).lose();
   CHECK(checker.read() == "a:connected a:normal a:connected a:tcp_closed ");
-  lab.join(v5("a", 100));
+  fixture.join(v5("a", 100));
   mqtt::Connect silent = v311("a");
   silent.keep_alive_s = 1;
-  lab.join(std::move(silent));
-  lab.advance(2s);
+  fixture.join(std::move(silent));
+  fixture.advance(2s);
   CHECK(checker.read() == "a:connected a:takenover a:connected a:keepalive_timeout ");
-  lab.join(v5("a"));
-  CHECK(lab.connect(with_will(v5("a"), will("$SYS/brokers/x/clients/b/connected", "{}"))).closed());
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  fixture.join(v5("a"));
+  CHECK(fixture.connect(with_will(v5("a"), will("$SYS/brokers/x/clients/b/connected", "{}")))
+            .closed());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   CHECK(kick(step, "a"));
-  lab.settle();
+  fixture.settle();
   CHECK(checker.read() == "a:connected a:kicked ");
 }
 
 TEST_CASE("every client id becomes one harmless topic level, and is exact in the payload") {
-  Lab lab(with_client_events());
-  PresenceChecker checker(lab);
+  Fixture fixture(with_client_events());
+  PresenceChecker checker(fixture);
   const std::map<std::string, std::string> levels = {
       {"a/+/#", "a%2F%2B%2F%23"},    {"a%2F", "a%252F"},
       {"\"\\\n", "\"\\%0A"},         {"\xC3\xA4", "\xC3\xA4"},
       {"\xEF\xBF\xBF", "%EF%BF%BF"}, {std::string(65'535, 'x'), std::string(509, 'x') + "..."}};
   for (const auto& level : levels) {
-    lab.join(v5(level.first));
+    fixture.join(v5(level.first));
     CHECK(checker.read() == level.first + ":connected ");
     CHECK(checker.topic == "$SYS/brokers/tandemq/clients/" + level.second + "/connected");
   }
 }
 
 TEST_CASE("a client event and its CONNACK wait for the commit, also on a nearly full disk") {
-  Lab lab(with_client_events());
-  Client& clean = lab.join(v5("clean"));
-  PresenceChecker checker(lab);
+  Fixture fixture(with_client_events());
+  Client& clean = fixture.join(v5("clean"));
+  PresenceChecker checker(fixture);
   clean.subscribe(kClientEventFilter, 0);
-  lab.primary().broker().set_disk_low(true);
-  lab.holds_commits = true;
-  Client& pump = lab.connect(v311("pump"));
+  fixture.primary().broker().set_disk_low(true);
+  fixture.holds_commits = true;
+  Client& pump = fixture.connect(v311("pump"));
   CHECK(pump.all().empty());
   CHECK(clean.all().empty());
   CHECK(checker.read().empty());
-  lab.commit();
+  fixture.commit();
   CHECK(pump.all().size() == 1);
   CHECK(clean.all().size() == 1);
   CHECK(checker.read() == "pump:connected ");
@@ -148,32 +149,34 @@ TEST_CASE("a full queue drops and counts client events, and keeps nobody from co
     Config config = with_client_events();
     config.limits.max_queued_messages = 2;
     config.queue_full.usual = policy;
-    Lab lab(config);
-    PresenceChecker checker(lab);
+    Fixture fixture(config);
+    PresenceChecker checker(fixture);
     checker.client->lose();
-    for (const char* const id : {"a", "b", "c"}) lab.join(v5(id));
-    CHECK(lab.drops(DropReason::queue_full) == 2);
+    for (const char* const id : {"a", "b", "c"}) fixture.join(v5(id));
+    CHECK(fixture.drops(DropReason::queue_full) == 2);
   }
 }
 
 TEST_CASE("a restart between two pages of client events loses and repeats none") {
-  Lab lab(with_client_events());
-  PresenceChecker checker(lab);
-  lab.batch([&] {
-    for (int i = 0; i < 100; ++i) lab.connect(v311(std::to_string(i) + std::string(2'000, 'x')));
+  Fixture fixture(with_client_events());
+  PresenceChecker checker(fixture);
+  fixture.batch([&] {
+    for (int i = 0; i < 100; ++i)
+      fixture.connect(v311(std::to_string(i) + std::string(2'000, 'x')));
   });
   checker.expect_true_set();
-  CHECK(lab.state().config().snapshot().empty());
+  CHECK(fixture.state().config().snapshot().empty());
   std::size_t before = 101;
   for (int restarts = 0; restarts < 2; ++restarts) {
-    lab.restart();
-    lab.advance(0ms);
-    const std::size_t left = lab.state().entry_group(EntryGroup::presence_notes).snapshot().size();
+    fixture.restart();
+    fixture.advance(0ms);
+    const std::size_t left =
+        fixture.state().entry_group(EntryGroup::presence_notes).snapshot().size();
     CHECK(left > 0);
     CHECK(left < before);
     before = left;
   }
-  lab.restart();
+  fixture.restart();
   checker.reconnect();
   checker.expect_true_set();
 }
@@ -192,27 +195,27 @@ TEST_CASE("client events lead to the true set through random visits, restarts an
   for (std::uint32_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);
     std::mt19937 generator(seed);
-    Lab lab(with_client_events());
-    PresenceChecker checker(lab);
+    Fixture fixture(with_client_events());
+    PresenceChecker checker(fixture);
     std::map<std::string, Client*> clients;
     for (int i = 0; i < 200; ++i) {
       const std::string id = std::to_string(generator() % 8);
       const auto choice = generator() % 12;
       if (choice < 5) {
-        clients[id] = &lab.join(v311(id, choice < 3));
+        clients[id] = &fixture.join(v311(id, choice < 3));
       } else if (choice < 8) {
         if (clients.contains(id) && !clients[id]->closed()) clients[id]->lose();
       } else if (choice < 10) {
-        switch_client_events(lab, choice == 8);
+        switch_client_events(fixture, choice == 8);
       } else if (choice == 10) {
-        lab.restart();
+        fixture.restart();
         checker.reconnect();
-      } else if (lab.context().policy.config.mqtt.client_events) {
+      } else if (fixture.context().policy.config.mqtt.client_events) {
         checker.expect_true_set();
       }
       checker.read();
     }
-    switch_client_events(lab, true);
+    switch_client_events(fixture, true);
     checker.expect_true_set();
   }
 }

@@ -1,6 +1,6 @@
 #include "broker/clients/resume_state.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 using namespace tandemq;
 
@@ -13,16 +13,16 @@ std::string name_of(int number) {
 }
 
 // All of them are connected when the process dies.
-void join_many(Lab& lab) {
-  lab.batch([&lab] {
-    for (int i = 0; i < kMany; ++i) lab.connect(v5(name_of(i), 100));
+void join_many(Fixture& fixture) {
+  fixture.batch([&fixture] {
+    for (int i = 0; i < kMany; ++i) fixture.connect(v5(name_of(i), 100));
   });
-  lab.advance(Milliseconds(kMany));  // They are served in portions.
+  fixture.advance(Milliseconds(kMany));  // They are served in portions.
 }
 
-std::size_t connected(const Lab& lab) {
+std::size_t connected(const Fixture& fixture) {
   std::size_t count = 0;
-  lab.state().for_each_session([&](const Session& session) { count += session.connected(); });
+  fixture.state().for_each_session([&](const Session& session) { count += session.connected(); });
   return count;
 }
 
@@ -35,79 +35,79 @@ mqtt::Connect connect_of(const std::string& client_id) {
 }  // namespace
 
 TEST_CASE("a State of many sessions is adopted in pages, all of it within a second") {
-  Lab lab;
-  join_many(lab);
-  REQUIRE(connected(lab) == kMany);
-  lab.restart();
-  CHECK(lab.context().ongoing.resumption);
-  CHECK(connected(lab) > 0);
-  lab.advance(1s);
-  CHECK_FALSE(lab.context().ongoing.resumption);
-  CHECK(connected(lab) == 0);
-  lab.advance(98s);
-  CHECK(lab.state().session_count() == kMany);
-  lab.advance(2s);
-  CHECK(lab.state().session_count() == 0);
+  Fixture fixture;
+  join_many(fixture);
+  REQUIRE(connected(fixture) == kMany);
+  fixture.restart();
+  CHECK(fixture.context().ongoing.resumption);
+  CHECK(connected(fixture) > 0);
+  fixture.advance(1s);
+  CHECK_FALSE(fixture.context().ongoing.resumption);
+  CHECK(connected(fixture) == 0);
+  fixture.advance(98s);
+  CHECK(fixture.state().session_count() == kMany);
+  fixture.advance(2s);
+  CHECK(fixture.state().session_count() == 0);
 }
 
 TEST_CASE("a client that is back before its page stays connected, and its session goes on") {
-  Lab lab;
-  join_many(lab);
-  lab.restart();
-  REQUIRE(lab.context().ongoing.resumption);
-  const Client& client = lab.join(v5(name_of(kMany - 1), 100));
+  Fixture fixture;
+  join_many(fixture);
+  fixture.restart();
+  REQUIRE(fixture.context().ongoing.resumption);
+  const Client& client = fixture.join(v5(name_of(kMany - 1), 100));
   CHECK(client.connack.session_present);
-  lab.advance(1s);
+  fixture.advance(1s);
   CHECK_FALSE(client.closed());
-  CHECK(connected(lab) == 1);
-  lab.advance(200s);
-  CHECK(lab.state().session_count() == 1);
+  CHECK(connected(fixture) == 1);
+  fixture.advance(200s);
+  CHECK(fixture.state().session_count() == 1);
 }
 
 TEST_CASE("a small State is adopted at once") {
-  Lab lab;
-  lab.join(v5("c", 100));
-  lab.restart();
-  CHECK_FALSE(lab.context().ongoing.resumption);
-  CHECK(connected(lab) == 0);
+  Fixture fixture;
+  fixture.join(v5("c", 100));
+  fixture.restart();
+  CHECK_FALSE(fixture.context().ongoing.resumption);
+  CHECK(connected(fixture) == 0);
 }
 
 TEST_CASE("a client that comes back before its page has no will published") {
-  Lab lab;
-  lab.join(v5("reader", 1'000)).subscribe("wills/#", 1);
-  lab.batch([&lab] {
-    for (int i = 0; i < kMany; ++i) lab.connect(connect_of(name_of(i)));
+  Fixture fixture;
+  fixture.join(v5("reader", 1'000)).subscribe("wills/#", 1);
+  fixture.batch([&fixture] {
+    for (int i = 0; i < kMany; ++i) fixture.connect(connect_of(name_of(i)));
   });
-  lab.advance(Milliseconds(kMany));
-  lab.restart();
-  REQUIRE(lab.context().ongoing.resumption);
+  fixture.advance(Milliseconds(kMany));
+  fixture.restart();
+  REQUIRE(fixture.context().ongoing.resumption);
   const std::string last = "client-999";  // In the order of the client ids.
-  REQUIRE(lab.state().wills().contains(last));
-  lab.join(v5(last, 100));
-  CHECK_FALSE(lab.state().wills().contains(last));
-  lab.advance(34s);
-  CHECK(lab.state().wills().size() == kMany - 1);
-  lab.advance(2s);
-  CHECK(lab.state().wills().empty());
-  CHECK(lab.state().find_session("reader")->outgoing.size() == kMany - 1);
+  REQUIRE(fixture.state().wills().contains(last));
+  fixture.join(v5(last, 100));
+  CHECK_FALSE(fixture.state().wills().contains(last));
+  fixture.advance(34s);
+  CHECK(fixture.state().wills().size() == kMany - 1);
+  fixture.advance(2s);
+  CHECK(fixture.state().wills().empty());
+  CHECK(fixture.state().find_session("reader")->outgoing.size() == kMany - 1);
 }
 
 TEST_CASE("an overlong filter and a will to a reserved topic in older data are removed") {
-  Lab lab;
-  lab.join(v5("device", 100)).subscribe("kept", 1);
+  Fixture fixture;
+  fixture.join(v5("device", 100)).subscribe("kept", 1);
   auto last_words = std::make_shared<Message>();
   last_words->topic = "$bridge/site";
   last_words->payload = "x";
   last_words->retain = true;
-  Step step(lab.context(), lab.now, lab.primary().effects());
-  step.apply(Subscribed{lab.state().find_session("device")->id,
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
+  step.apply(Subscribed{fixture.state().find_session("device")->id,
                         "$share/" + std::string(UINT16_MAX, 'g') + "/t", 0, 0});
   step.apply(WillSet{"gone", "", 0, {}, last_words});
-  lab.settle();
-  lab.restart();
-  CHECK(lab.state().find_session("device")->filters.size() == 1);
-  CHECK(lab.context().telemetry.notes.problems.is_open(ProblemKind::invalid_data, "device"));
-  lab.advance(lab.context().policy.config.mqtt.will_grace + 1s);
-  CHECK(lab.drops(DropReason::reserved_topic) == 1);
-  CHECK(lab.state().retained_topics().size() == 0);
+  fixture.settle();
+  fixture.restart();
+  CHECK(fixture.state().find_session("device")->filters.size() == 1);
+  CHECK(fixture.context().telemetry.notes.problems.is_open(ProblemKind::invalid_data, "device"));
+  fixture.advance(fixture.context().policy.config.mqtt.will_grace + 1s);
+  CHECK(fixture.drops(DropReason::reserved_topic) == 1);
+  CHECK(fixture.state().retained_topics().size() == 0);
 }

@@ -1,7 +1,7 @@
 #include "broker/clients/revocation.hpp"
 
 #include "broker/clients/removed_users.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <memory>
 #include <optional>
@@ -18,70 +18,71 @@ Policy policy_with_login(std::string_view user, std::string_view password) {
   return {Anonymous::everywhere, std::make_shared<const PasswordFile>(file.value()), {}};
 }
 
-Client& join_with_old_password(Lab& lab, mqtt::Connect packet) {
+Client& join_with_old_password(Fixture& fixture, mqtt::Connect packet) {
   packet.user_name = "bob";
   packet.password = "old";
-  Client& client = lab.connect(std::move(packet));
-  if (!lab.context().logins.hashes.checks.empty()) client.verify_password();
+  Client& client = fixture.connect(std::move(packet));
+  if (!fixture.context().logins.hashes.checks.empty()) client.verify_password();
   REQUIRE(client.next() == "CONNACK");
   return client;
 }
 
 // Applies the rules with time slices that end after every item.
-RevocationCounts revoke_in_slices(Lab& lab, Policy rules, const char* removed_user = nullptr) {
-  lab.primary().broker().replace_users(std::make_shared<const Access>(std::move(rules)));
+RevocationCounts revoke_in_slices(Fixture& fixture, Policy rules,
+                                  const char* removed_user = nullptr) {
+  fixture.primary().broker().replace_users(std::make_shared<const Access>(std::move(rules)));
   std::optional<RevocationCounts> result;
-  lab.context().ongoing.slice_is_over = [] { return true; };
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  fixture.context().ongoing.slice_is_over = [] { return true; };
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   if (removed_user != nullptr)
-    step.apply(begin_removal(lab.state().config(), {removed_user}, true));
+    step.apply(begin_removal(fixture.state().config(), {removed_user}, true));
   revoke_logins(step, [&result](RevocationCounts counts) { result = counts; });
-  lab.primary().broker().tick(lab.now, lab.primary().effects());
+  fixture.primary().broker().tick(fixture.now, fixture.primary().effects());
   CHECK_FALSE(result.has_value());
-  while (lab.primary().broker().has_deferred())
-    lab.primary().broker().tick(lab.now, lab.primary().effects());
-  lab.context().ongoing.slice_is_over = nullptr;
-  lab.settle();
+  while (fixture.primary().broker().has_deferred())
+    fixture.primary().broker().tick(fixture.now, fixture.primary().effects());
+  fixture.context().ongoing.slice_is_over = nullptr;
+  fixture.settle();
   return result.value();
 }
 
 }  // namespace
 
 TEST_CASE("a new password ends checked and remembered logins, and keeps their sessions") {
-  Lab lab(quiet(), policy_with_login("bob", "old"));
-  Client& checked = join_with_old_password(lab, v5("checked", 100));
-  Client& remembered = join_with_old_password(lab, v5("remembered"));
-  CHECK(revoke_in_slices(lab, policy_with_login("bob", "old")).disconnected == 0);
-  lab.context().policy.config.auth.keep_connections = true;
-  CHECK(revoke_in_slices(lab, policy_with_login("bob", "new")).kept == 2);
-  lab.context().policy.config.auth.keep_connections = false;
-  CHECK(revoke_in_slices(lab, policy_with_login("bob", "new")).disconnected == 2);
+  Fixture fixture(quiet(), policy_with_login("bob", "old"));
+  Client& checked = join_with_old_password(fixture, v5("checked", 100));
+  Client& remembered = join_with_old_password(fixture, v5("remembered"));
+  CHECK(revoke_in_slices(fixture, policy_with_login("bob", "old")).disconnected == 0);
+  fixture.context().policy.config.auth.keep_connections = true;
+  CHECK(revoke_in_slices(fixture, policy_with_login("bob", "new")).kept == 2);
+  fixture.context().policy.config.auth.keep_connections = false;
+  CHECK(revoke_in_slices(fixture, policy_with_login("bob", "new")).disconnected == 2);
   CHECK(checked.next() == "DISCONNECT 0x98");
   CHECK(remembered.next() == "DISCONNECT 0x98");
-  CHECK(lab.state().find_session("checked") != nullptr);
+  CHECK(fixture.state().find_session("checked") != nullptr);
 }
 
 TEST_CASE("the end of anonymous access disconnects only anonymous clients") {
   Policy rules = policy_with_login("bob", "old");
-  Lab lab(quiet(), rules);
-  join_with_old_password(lab, v5("known"));
-  Client& stranger = lab.join(v5("stranger"));
+  Fixture fixture(quiet(), rules);
+  join_with_old_password(fixture, v5("known"));
+  Client& stranger = fixture.join(v5("stranger"));
   rules.anonymous = Anonymous::nowhere;
-  CHECK(revoke_in_slices(lab, rules).disconnected == 1);
+  CHECK(revoke_in_slices(fixture, rules).disconnected == 1);
   CHECK(stranger.next() == "DISCONNECT 0x98");
 }
 
 TEST_CASE("a deleted user loses its sessions and its delayed wills") {
-  Lab lab(quiet(), policy_with_login("bob", "old"));
-  Client& watcher = lab.join(v5("watcher"));
+  Fixture fixture(quiet(), policy_with_login("bob", "old"));
+  Client& watcher = fixture.join(v5("watcher"));
   watcher.subscribe("#");
-  join_with_old_password(lab, with_will(v5("online", 100), will("a", "late", 10)));
-  join_with_old_password(lab, with_will(v5("offline", 100), will("b", "late", 10))).lose();
-  CHECK(revoke_in_slices(lab, policy_with_login("ann", "hers"), "bob").sessions == 2);
-  lab.advance(20s);
+  join_with_old_password(fixture, with_will(v5("online", 100), will("a", "late", 10)));
+  join_with_old_password(fixture, with_will(v5("offline", 100), will("b", "late", 10))).lose();
+  CHECK(revoke_in_slices(fixture, policy_with_login("ann", "hers"), "bob").sessions == 2);
+  fixture.advance(20s);
   CHECK(watcher.next().empty());
-  CHECK(lab.state().session_count() == 1);
-  CHECK(lab.drops(DropReason::not_authorized) == 2);
+  CHECK(fixture.state().session_count() == 1);
+  CHECK(fixture.drops(DropReason::not_authorized) == 2);
 }
 
 TEST_CASE("a removal that a crash interrupts after any slice publishes no will, and is completed") {
@@ -92,53 +93,54 @@ TEST_CASE("a removal that a crash interrupts after any slice publishes no will, 
       CAPTURE(slices);
       Config config = quiet();
       config.mqtt.will_grace = {};
-      Lab lab(config, without_bob);
-      Broker& broker = lab.primary().broker();
+      Fixture fixture(config, without_bob);
+      Broker& broker = fixture.primary().broker();
       broker.replace_users(std::make_shared<const Access>(policy_with_login("bob", "old")));
-      join_with_old_password(lab, with_will(v5("clean"), will("will/a", "now", 0)));
-      join_with_old_password(lab, with_will(v5("offline", 100), will("will/b", "late", 10))).lose();
-      join_with_old_password(lab, v5("waiting", 100)).subscribe("orders", 1);
-      lab.join(v5("sender")).publish("orders", "x", 1);
+      join_with_old_password(fixture, with_will(v5("clean"), will("will/a", "now", 0)));
+      join_with_old_password(fixture, with_will(v5("offline", 100), will("will/b", "late", 10)))
+          .lose();
+      join_with_old_password(fixture, v5("waiting", 100)).subscribe("orders", 1);
+      fixture.join(v5("sender")).publish("orders", "x", 1);
 
       broker.replace_users(std::make_shared<const Access>(without_bob));
-      lab.context().ongoing.slice_is_over = [] { return true; };
-      Step step(lab.context(), lab.now, lab.primary().effects());
-      step.apply(begin_removal(lab.state().config(), {"bob"}, discards_queues));
+      fixture.context().ongoing.slice_is_over = [] { return true; };
+      Step step(fixture.context(), fixture.now, fixture.primary().effects());
+      step.apply(begin_removal(fixture.state().config(), {"bob"}, discards_queues));
       revoke_logins(step, [&is_done](RevocationCounts) { is_done = true; });
-      for (int i = 0; i < slices; ++i) broker.tick(lab.now, lab.primary().effects());
-      lab.context().ongoing.deferred.clear();
-      lab.context().ongoing.slice_is_over = nullptr;
-      lab.settle();
-      lab.advance(100ms);
-      const std::uint64_t dropped = lab.drops(DropReason::not_authorized);
-      lab.restart();
+      for (int i = 0; i < slices; ++i) broker.tick(fixture.now, fixture.primary().effects());
+      fixture.context().ongoing.deferred.clear();
+      fixture.context().ongoing.slice_is_over = nullptr;
+      fixture.settle();
+      fixture.advance(100ms);
+      const std::uint64_t dropped = fixture.drops(DropReason::not_authorized);
+      fixture.restart();
 
-      CHECK(has_open_removal(lab.state()) == !is_done);
-      revoke_in_slices(lab, without_bob);
-      CHECK_FALSE(has_open_removal(lab.state()));
-      CHECK(dropped + lab.drops(DropReason::not_authorized) == 2);
-      CHECK(lab.state().wills().empty());
-      CHECK(lab.state().find_session("offline") == nullptr);
-      const Session* const kept = lab.state().find_session("waiting");
+      CHECK(has_open_removal(fixture.state()) == !is_done);
+      revoke_in_slices(fixture, without_bob);
+      CHECK_FALSE(has_open_removal(fixture.state()));
+      CHECK(dropped + fixture.drops(DropReason::not_authorized) == 2);
+      CHECK(fixture.state().wills().empty());
+      CHECK(fixture.state().find_session("offline") == nullptr);
+      const Session* const kept = fixture.state().find_session("waiting");
       REQUIRE((kept == nullptr) == discards_queues);
-      if (kept != nullptr) CHECK(has_outlived_user(lab.context(), *kept));
+      if (kept != nullptr) CHECK(has_outlived_user(fixture.context(), *kept));
     }
   }
 }
 
 TEST_CASE("unrelated changes between the slices do not keep a revocation from ending") {
-  Lab lab(quiet(), policy_with_login("bob", "old"));
-  for (const char* const id : {"a", "b", "c", "d"}) join_with_old_password(lab, v5(id));
-  lab.context().ongoing.slice_is_over = [] { return true; };
+  Fixture fixture(quiet(), policy_with_login("bob", "old"));
+  for (const char* const id : {"a", "b", "c", "d"}) join_with_old_password(fixture, v5(id));
+  fixture.context().ongoing.slice_is_over = [] { return true; };
   bool is_done = false;
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   revoke_logins(step, [&is_done](RevocationCounts) { is_done = true; });
   for (int i = 0; i < 100 && !is_done; ++i) {
     end_removal(step, {std::to_string(i)});  // Changes the configuration, but removes nobody.
-    lab.primary().broker().tick(lab.now, lab.primary().effects());
+    fixture.primary().broker().tick(fixture.now, fixture.primary().effects());
   }
-  lab.context().ongoing.slice_is_over = nullptr;
-  lab.settle();
+  fixture.context().ongoing.slice_is_over = nullptr;
+  fixture.settle();
   CHECK(is_done);
 }
 

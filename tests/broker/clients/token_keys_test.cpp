@@ -1,20 +1,20 @@
 #include "broker/step.hpp"
 #include "journal/config_entries.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 using namespace tandemq;
 
 TEST_CASE("the CONNACK of a clean session waits until new token keys are committed") {
-  Lab lab;
-  lab.holds_commits = true;
-  lab.batch([&] {
-    Step step(lab.context(), lab.now, lab.primary().effects());
+  Fixture fixture;
+  fixture.holds_commits = true;
+  fixture.batch([&] {
+    Step step(fixture.context(), fixture.now, fixture.primary().effects());
     step.apply(ConfigPut{config_note_key(ConfigNote::provider_keys), "keys"});
     step.context.logins.keys_lsn = step.effects.next_lsn;
   });
-  Client& early = lab.connect(v311("early"));
+  Client& early = fixture.connect(v311("early"));
   CHECK(early.next().empty());
-  lab.commit();
+  fixture.commit();
   CHECK(early.take<mqtt::Connack>().reason == mqtt::ReasonCode::success);
-  CHECK_FALSE(lab.connect(v311("late")).next().empty());
+  CHECK_FALSE(fixture.connect(v311("late")).next().empty());
 }

@@ -1,6 +1,6 @@
 #include "broker/clients/will.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <algorithm>
 
@@ -11,8 +11,8 @@ using mqtt::ReasonCode;
 
 namespace {
 
-Client& watcher(Lab& lab) {
-  Client& watch = lab.join(v5("watch"));
+Client& watcher(Fixture& fixture) {
+  Client& watch = fixture.join(v5("watch"));
   watch.subscribe("w/#", 2);
   return watch;
 }
@@ -21,140 +21,140 @@ Client& watcher(Lab& lab) {
 
 TEST_CASE(
     "[MQTT-3.1.2-7, MQTT-3.1.2-8] the will is stored and published when the connection is lost") {
-  Lab lab;
-  Client& watch = watcher(lab);
-  Client& client = lab.join(with_will(v5("c"), will("w/c", "dead")));
-  CHECK(lab.state().wills().size() == 1);
+  Fixture fixture;
+  Client& watch = watcher(fixture);
+  Client& client = fixture.join(with_will(v5("c"), will("w/c", "dead")));
+  CHECK(fixture.state().wills().size() == 1);
   client.lose();
   CHECK(watch.next() == "w/c dead");
-  CHECK(lab.state().wills().empty());  // [MQTT-3.1.2-10]
+  CHECK(fixture.state().wills().empty());  // [MQTT-3.1.2-10]
 }
 
 TEST_CASE("a will that limits.max_retained_messages does not allow is published, not retained") {
   Config config = quiet();
   config.limits.max_retained_messages = 1;
-  Lab lab(config);
-  Client& watch = watcher(lab);
+  Fixture fixture(config);
+  Client& watch = watcher(fixture);
   for (const char* const name : {"c1", "c2"}) {
     mqtt::Will kept = will(std::string("w/") + name, "dead");
     kept.retain = true;
-    lab.join(with_will(v5(name), std::move(kept))).lose();
+    fixture.join(with_will(v5(name), std::move(kept))).lose();
     CHECK(watch.next() == std::string("w/") + name + " dead");
   }
-  CHECK(lab.state().retained_topics().size() == 1);
+  CHECK(fixture.state().retained_topics().size() == 1);
 }
 
 TEST_CASE("[MQTT-3.1.2-12] the will is published with its QoS") {
-  Lab lab;
-  Client& watch = watcher(lab);
+  Fixture fixture;
+  Client& watch = watcher(fixture);
   mqtt::Will exactly = will("w/c", "dead");
   exactly.qos = QoS::exactly_once;
-  lab.join(with_will(v5("c"), std::move(exactly))).lose();
+  fixture.join(with_will(v5("c"), std::move(exactly))).lose();
   CHECK(watch.next() == "w/c dead q2 #1");
 }
 
 TEST_CASE("[MQTT-3.1.2-14, -15] Will Retain 0 is not kept, 1 is kept") {
-  Lab lab;
-  lab.join(with_will(v5("c"), will("w/c", "dead"))).lose();
+  Fixture fixture;
+  fixture.join(with_will(v5("c"), will("w/c", "dead"))).lose();
   mqtt::Will kept = will("w/d", "dead");
   kept.retain = true;
-  lab.join(with_will(v5("d"), std::move(kept))).lose();
-  CHECK(lab.state().retained_topics().size() == 1);
-  CHECK(watcher(lab).next() == "w/d dead retain");
+  fixture.join(with_will(v5("d"), std::move(kept))).lose();
+  CHECK(fixture.state().retained_topics().size() == 1);
+  CHECK(watcher(fixture).next() == "w/d dead retain");
 }
 
 TEST_CASE("a will of keep alive time-out is published") {
-  Lab lab;
-  Client& watch = watcher(lab);
+  Fixture fixture;
+  Client& watch = watcher(fixture);
   mqtt::Connect packet = with_will(v311("c"), will("w/c", "silent"));
   packet.keep_alive_s = 2;
-  lab.join(std::move(packet));
-  lab.advance(3'000ms);
+  fixture.join(std::move(packet));
+  fixture.advance(3'000ms);
   CHECK(watch.next() == "w/c silent");
 }
 
 TEST_CASE("the will waits for its delay") {
-  Lab lab;
-  Client& watch = watcher(lab);
-  lab.join(with_will(v5("c", 60), will("w/c", "dead", 3))).lose();
-  lab.advance(2'999ms);
+  Fixture fixture;
+  Client& watch = watcher(fixture);
+  fixture.join(with_will(v5("c", 60), will("w/c", "dead", 3))).lose();
+  fixture.advance(2'999ms);
   CHECK(watch.next().empty());
-  lab.advance(1ms);
+  fixture.advance(1ms);
   CHECK(watch.next() == "w/c dead");
 }
 
 TEST_CASE("[MQTT-3.1.3-9] a client that is back within the delay takes its will back") {
-  Lab lab;
-  Client& watch = watcher(lab);
-  lab.join(with_will(v5("c", 60), will("w/c", "dead", 3))).lose();
-  lab.advance(2s);
-  lab.join(v5("c", 60));
-  lab.advance(10s);
+  Fixture fixture;
+  Client& watch = watcher(fixture);
+  fixture.join(with_will(v5("c", 60), will("w/c", "dead", 3))).lose();
+  fixture.advance(2s);
+  fixture.join(v5("c", 60));
+  fixture.advance(10s);
   CHECK(watch.next().empty());
-  CHECK(lab.state().wills().empty());
+  CHECK(fixture.state().wills().empty());
 }
 
 TEST_CASE("the end of the session comes before the delay") {
-  Lab lab;
-  Client& watch = watcher(lab);
-  lab.join(with_will(v5("c"), will("w/c", "at once", 5))).lose();
+  Fixture fixture;
+  Client& watch = watcher(fixture);
+  fixture.join(with_will(v5("c"), will("w/c", "at once", 5))).lose();
   CHECK(watch.next() == "w/c at once");
-  lab.join(with_will(v5("d", 2), will("w/d", "with it", 5))).lose();
-  lab.advance(1'999ms);
+  fixture.join(with_will(v5("d", 2), will("w/d", "with it", 5))).lose();
+  fixture.advance(1'999ms);
   CHECK(watch.next().empty());
-  lab.advance(1ms);
+  fixture.advance(1ms);
   CHECK(watch.next() == "w/d with it");
   CHECK(watch.next().empty());
 }
 
 TEST_CASE("a will delay of 0xFFFFFFFF waits for the end of the session") {
-  Lab lab;
-  Client& watch = watcher(lab);
-  lab.join(with_will(v5("c", 10), will("w/c", "dead", UINT32_MAX))).lose();
-  lab.advance(9s);
+  Fixture fixture;
+  Client& watch = watcher(fixture);
+  fixture.join(with_will(v5("c", 10), will("w/c", "dead", UINT32_MAX))).lose();
+  fixture.advance(9s);
   CHECK(watch.next().empty());
-  lab.advance(1s);
+  fixture.advance(1s);
   CHECK(watch.next() == "w/c dead");
 }
 
 TEST_CASE("Clean Start ends the session, so a will that waits is published now") {
-  Lab lab;
-  Client& watch = watcher(lab);
-  lab.join(with_will(v5("c", 60), will("w/c", "old", 30))).lose();
-  lab.join(v5("c", 60, true));
+  Fixture fixture;
+  Client& watch = watcher(fixture);
+  fixture.join(with_will(v5("c", 60), will("w/c", "old", 30))).lose();
+  fixture.join(v5("c", 60, true));
   CHECK(watch.next() == "w/c old");
 }
 
 TEST_CASE("a take-over publishes a will without delay and takes back one with delay") {
-  Lab lab;
-  Client& watch = watcher(lab);
-  lab.join(with_will(v5("c", 60), will("w/c", "now")));
-  lab.join(with_will(v5("c", 60), will("w/c", "later", 30)));
+  Fixture fixture;
+  Client& watch = watcher(fixture);
+  fixture.join(with_will(v5("c", 60), will("w/c", "now")));
+  fixture.join(with_will(v5("c", 60), will("w/c", "later", 30)));
   CHECK(watch.next() == "w/c now");
-  lab.join(v5("c", 60));
-  lab.advance(100s);
+  fixture.join(v5("c", 60));
+  fixture.advance(100s);
   CHECK(watch.next().empty());
 }
 
 TEST_CASE("a will replaces the one of the connection before") {
-  Lab lab;
-  Client& watch = watcher(lab);
-  lab.join(with_will(v5("c", 60), will("w/c", "first", 5))).lose();
-  lab.join(with_will(v5("c", 60), will("w/c", "second"))).lose();
-  lab.advance(10s);
+  Fixture fixture;
+  Client& watch = watcher(fixture);
+  fixture.join(with_will(v5("c", 60), will("w/c", "first", 5))).lose();
+  fixture.join(with_will(v5("c", 60), will("w/c", "second"))).lose();
+  fixture.advance(10s);
   CHECK(watch.all() == std::vector<std::string>{"w/c second"});
 }
 
 TEST_CASE("the properties of a will go to its receivers, in order") {
-  Lab lab;
-  Client& watch = watcher(lab);
+  Fixture fixture;
+  Client& watch = watcher(fixture);
   mqtt::Will rich = will("w/c", "dead", 0);
   rich.properties.add_user("k", "1");
   rich.properties.add(PropertyId::content_type, "text/plain");
   rich.properties.add(PropertyId::message_expiry_interval, 30U);
   rich.properties.add(PropertyId::response_topic, "r");
   rich.properties.add_user("k", "0");
-  lab.join(with_will(v5("c"), std::move(rich))).lose();
+  fixture.join(with_will(v5("c"), std::move(rich))).lose();
   const auto received = watch.take<mqtt::Publish>();
   CHECK(received.properties.number(PropertyId::message_expiry_interval) == 30);
   CHECK(*received.properties.text(PropertyId::content_type) == "text/plain");
@@ -166,16 +166,16 @@ TEST_CASE("the properties of a will go to its receivers, in order") {
 }
 
 TEST_CASE("the expiry of a will counts from when it is published") {
-  Lab lab;
-  Client& sleeper = lab.join(v5("sleeper", 1'000));
+  Fixture fixture;
+  Client& sleeper = fixture.join(v5("sleeper", 1'000));
   sleeper.subscribe("w/#", 1);
   sleeper.lose();
   mqtt::Will short_lived = will("w/c", "dead", 20);
   short_lived.qos = QoS::at_least_once;
   short_lived.properties.add(PropertyId::message_expiry_interval, 10U);
-  lab.join(with_will(v5("c", 60), std::move(short_lived))).lose();
-  lab.advance(25s);
-  CHECK(lab.join(v5("sleeper", 1'000)).next() == "w/c dead q1 #1 expiry=5");
+  fixture.join(with_will(v5("c", 60), std::move(short_lived))).lose();
+  fixture.advance(25s);
+  CHECK(fixture.join(v5("sleeper", 1'000)).next() == "w/c dead q1 #1 expiry=5");
 }
 
 TEST_CASE(
@@ -183,135 +183,135 @@ TEST_CASE(
   Config config;
   config.limits.max_qos = 1;
   config.mqtt.retain_available = false;
-  Lab lab(config);
+  Fixture fixture(config);
   mqtt::Will exactly = will("w", "x");
   exactly.qos = QoS::exactly_once;
-  CHECK(lab.connect(with_will(v5("a"), std::move(exactly))).next() == "CONNACK 0x9B");
+  CHECK(fixture.connect(with_will(v5("a"), std::move(exactly))).next() == "CONNACK 0x9B");
   mqtt::Will kept = will("w", "x");
   kept.retain = true;
-  CHECK(lab.connect(with_will(v5("b"), std::move(kept))).next() == "CONNACK 0x9A");
-  CHECK(lab.connect(with_will(v5("c"), will("$SYS/x", "x"))).next() == "CONNACK 0x90");
-  CHECK(lab.state().session_count() == 0);
-  CHECK(lab.state().wills().empty());
+  CHECK(fixture.connect(with_will(v5("b"), std::move(kept))).next() == "CONNACK 0x9A");
+  CHECK(fixture.connect(with_will(v5("c"), will("$SYS/x", "x"))).next() == "CONNACK 0x90");
+  CHECK(fixture.state().session_count() == 0);
+  CHECK(fixture.state().wills().empty());
 }
 
 TEST_CASE("a bridge leaves its state as a will") {
-  Lab lab;
-  Client& watch = lab.join(v5("w"));
+  Fixture fixture;
+  Client& watch = fixture.join(v5("w"));
   watch.subscribe("$SYS/#");
-  lab.join(with_will(v311("site"), will("$SYS/broker/connection/site/state", "0"))).lose();
+  fixture.join(with_will(v311("site"), will("$SYS/broker/connection/site/state", "0"))).lose();
   CHECK(watch.next() == "$SYS/broker/connection/site/state 0");
 }
 
 TEST_CASE("MQTT 3: a client whose will cannot be taken is connected without it") {
   Config config = quiet();
-  Lab lab(config);
+  Fixture fixture(config);
   std::vector<std::string> log;
-  lab.context().telemetry.audit.listen([&](AuditEvent&& event) { log.push_back(event.cause); },
-                                       false);
-  lab.join(with_will(v311("c"), will("$SYS/x", "x")));
-  CHECK(lab.state().wills().empty());
-  CHECK(lab.drops(DropReason::refused) == 1);
+  fixture.context().telemetry.audit.listen([&](AuditEvent&& event) { log.push_back(event.cause); },
+                                           false);
+  fixture.join(with_will(v311("c"), will("$SYS/x", "x")));
+  CHECK(fixture.state().wills().empty());
+  CHECK(fixture.drops(DropReason::refused) == 1);
   REQUIRE(log.size() == 1);
   CHECK(log[0].find("left a will for '$SYS/x'") != std::string::npos);
   config.mqtt.refused_publish = "close";
-  Lab strict(config);
+  Fixture strict(config);
   CHECK(strict.connect(with_will(v311("c"), will("$SYS/x", "x"))).next() == "CONNACK 0x87");
 }
 
 TEST_CASE("a will without the right to publish is dropped and counted") {
   auto acl = Acl::parse("topic read #\n");
   REQUIRE(acl);
-  Lab lab(quiet(), {Anonymous::everywhere, {}, std::make_shared<const Acl>(*acl)});
-  Client& watch = watcher(lab);
-  lab.join(with_will(v5("c"), will("w/c", "dead"))).lose();
+  Fixture fixture(quiet(), {Anonymous::everywhere, {}, std::make_shared<const Acl>(*acl)});
+  Client& watch = watcher(fixture);
+  fixture.join(with_will(v5("c"), will("w/c", "dead"))).lose();
   CHECK(watch.next().empty());
-  CHECK(lab.drops(DropReason::not_authorized) == 1);
+  CHECK(fixture.drops(DropReason::not_authorized) == 1);
 }
 
 TEST_CASE("without a grace period a will is published by the next process when it is due") {
   Config config = quiet();
   config.mqtt.will_grace = 0s;
-  Lab lab(config);
-  Client& sleeper = lab.join(v5("sleeper", 1'000));
+  Fixture fixture(config);
+  Client& sleeper = fixture.join(v5("sleeper", 1'000));
   sleeper.subscribe("w/#", 1);
   sleeper.lose();
   mqtt::Will certain = will("w/volatile", "dead", 30);
   certain.qos = QoS::at_least_once;
-  lab.join(with_will(v5("volatile"), certain));
+  fixture.join(with_will(v5("volatile"), certain));
   certain.topic = "w/durable";
-  lab.join(with_will(v5("durable", 60), certain));
-  lab.restart();
+  fixture.join(with_will(v5("durable", 60), certain));
+  fixture.restart();
   // The session of the first has ended with the process, and so has its delay.
-  Client& again = lab.join(v5("sleeper", 1'000));
+  Client& again = fixture.join(v5("sleeper", 1'000));
   CHECK(again.next() == "w/volatile dead q1 #1");
   CHECK(again.next().empty());
-  lab.advance(30s);
+  fixture.advance(30s);
   CHECK(again.next() == "w/durable dead q1 #2");
 }
 
 TEST_CASE("after a takeover the wills of clients that do not come back are published once") {
-  Lab lab;
-  Client& sleeper = lab.join(v5("sleeper", 1'000));
+  Fixture fixture;
+  Client& sleeper = fixture.join(v5("sleeper", 1'000));
   sleeper.subscribe("w/#", 1);
   mqtt::Will last = will("w/lasting", "dead");
   last.qos = QoS::at_least_once;
-  lab.join(with_will(v5("lasting", 60), last));
+  fixture.join(with_will(v5("lasting", 60), last));
   last.topic = "w/volatile";
-  lab.join(with_will(v5("volatile"), last));
+  fixture.join(with_will(v5("volatile"), last));
   last.topic = "w/brief";
-  lab.join(with_will(v5("brief", 1), last));  // Its session ends within the grace period.
-  for (const char* back : {"x", "y", "z"}) lab.join(with_will(v5(back, 60), last));
-  lab.restart();
-  lab.advance(5s);
-  lab.join(v5("x", 60));
-  lab.join(v5("y", 60, true));
-  lab.join(v5("z"));
-  Client& dashboard = lab.join(v5("sleeper", 1'000));
-  lab.advance(29'999ms);
+  fixture.join(with_will(v5("brief", 1), last));  // Its session ends within the grace period.
+  for (const char* back : {"x", "y", "z"}) fixture.join(with_will(v5(back, 60), last));
+  fixture.restart();
+  fixture.advance(5s);
+  fixture.join(v5("x", 60));
+  fixture.join(v5("y", 60, true));
+  fixture.join(v5("z"));
+  Client& dashboard = fixture.join(v5("sleeper", 1'000));
+  fixture.advance(29'999ms);
   CHECK(dashboard.next().empty());
-  lab.advance(1ms);
+  fixture.advance(1ms);
   std::vector<std::string> wills;
   for (std::string one = dashboard.next_acknowledged(); !one.empty();
        one = dashboard.next_acknowledged())
     wills.push_back(one.substr(0, one.find(' ')));
   std::sort(wills.begin(), wills.end());
   CHECK(wills == std::vector<std::string>{"w/brief", "w/lasting", "w/volatile"});
-  lab.advance(100s);
+  fixture.advance(100s);
   CHECK(dashboard.next().empty());
 }
 
 TEST_CASE("a Will Delay that is longer than the grace period holds") {
-  Lab lab;
-  lab.join(with_will(v5("c", 60), will("w/c", "dead", 40)));
-  lab.restart();
-  Client& watch = watcher(lab);
-  lab.advance(39'999ms);
+  Fixture fixture;
+  fixture.join(with_will(v5("c", 60), will("w/c", "dead", 40)));
+  fixture.restart();
+  Client& watch = watcher(fixture);
+  fixture.advance(39'999ms);
   CHECK(watch.next().empty());
-  lab.advance(1ms);
+  fixture.advance(1ms);
   CHECK(watch.next() == "w/c dead");
 }
 
 TEST_CASE("a second takeover within the grace period begins a new one, and keeps a longer delay") {
-  Lab lab;
-  lab.join(with_will(v5("soon", 60), will("w/soon", "dead")));
-  lab.join(with_will(v5("late", 60), will("w/late", "dead", 50)));
-  lab.restart();
-  lab.advance(10s);
-  lab.restart();
-  Client& watch = watcher(lab);
-  lab.advance(34'999ms);
+  Fixture fixture;
+  fixture.join(with_will(v5("soon", 60), will("w/soon", "dead")));
+  fixture.join(with_will(v5("late", 60), will("w/late", "dead", 50)));
+  fixture.restart();
+  fixture.advance(10s);
+  fixture.restart();
+  Client& watch = watcher(fixture);
+  fixture.advance(34'999ms);
   CHECK(watch.next().empty());
-  lab.advance(1ms);
+  fixture.advance(1ms);
   CHECK(watch.next() == "w/soon dead");
-  lab.advance(5s);
+  fixture.advance(5s);
   CHECK(watch.next() == "w/late dead");
 }
 
 TEST_CASE("the will of a client that is lost after the takeover does not wait") {
-  Lab lab;
-  lab.restart();
-  Client& watch = watcher(lab);
-  lab.join(with_will(v5("c", 60), will("w/c", "dead"))).lose();
+  Fixture fixture;
+  fixture.restart();
+  Client& watch = watcher(fixture);
+  fixture.join(with_will(v5("c", 60), will("w/c", "dead"))).lose();
   CHECK(watch.next() == "w/c dead");
 }

@@ -2,7 +2,7 @@
 
 #include "mqtt/frame.hpp"
 #include "mqtt/identity.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 using namespace tandemq;
 using mqtt::PacketType;
@@ -11,12 +11,12 @@ using mqtt::ReasonCode;
 using Lines = std::vector<std::string>;
 
 TEST_CASE("a message is delivered with the lower QoS of PUBLISH and subscription") {
-  Lab lab;
-  Client& low = lab.join(v5("low"));
+  Fixture fixture;
+  Client& low = fixture.join(v5("low"));
   low.subscribe("t", 0);
-  Client& high = lab.join(v5("high"));
+  Client& high = fixture.join(v5("high"));
   high.subscribe("t", 2);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (int qos = 0; qos < 3; ++qos) publisher.publish("t", std::to_string(qos), qos);
   CHECK(low.all() == Lines{"t 0", "t 1", "t 2"});
   CHECK(high.all() == Lines{"t 0", "t 1 q1 #1", "t 2 q2 #2"});
@@ -25,10 +25,10 @@ TEST_CASE("a message is delivered with the lower QoS of PUBLISH and subscription
 TEST_CASE(
     "[MQTT-4.4.0-1, MQTT-3.3.1-1] after a reconnect what is not acknowledged comes again, DUP, "
     "same ids") {
-  Lab lab;
-  Client& first = lab.join(v5("c", 100));
+  Fixture fixture;
+  Client& first = fixture.join(v5("c", 100));
   first.subscribe("t", 2);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   publisher.publish("t", "1", 1);
   publisher.publish("t", "2", 2);
   publisher.publish("t", "3", 2);
@@ -36,15 +36,15 @@ TEST_CASE(
   CHECK(first.all() == Lines{"t 1 q1 #1", "t 2 q2 #2", "t 3 q2 #3", "PUBREL #3"});
   first.lose();
   publisher.publish("t", "4", 1);
-  Client& again = lab.join(v5("c", 100));
+  Client& again = fixture.join(v5("c", 100));
   CHECK(again.all() == Lines{"t 1 q1 #1 dup", "t 2 q2 #2 dup", "PUBREL #3", "t 4 q1 #4"});
 }
 
 TEST_CASE("[MQTT-3.3.4-9] no more is sent unacknowledged than the client's Receive Maximum") {
-  Lab lab;
-  Client& client = lab.join(with(v5("c"), PropertyId::receive_maximum, 2U));
+  Fixture fixture;
+  Client& client = fixture.join(with(v5("c"), PropertyId::receive_maximum, 2U));
   client.subscribe("t", 2);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (int i = 1; i <= 4; ++i) publisher.publish("t", std::to_string(i), i == 1 ? 2 : 1);
   publisher.publish("t", "zero", 0);
   CHECK(client.all() == Lines{"t 1 q2 #1", "t 2 q1 #2", "t zero"});
@@ -57,13 +57,13 @@ TEST_CASE("[MQTT-3.3.4-9] no more is sent unacknowledged than the client's Recei
 }
 
 TEST_CASE("a window that is smaller after a reconnect lets out the old deliveries one by one") {
-  Lab lab;
-  Client& first = lab.join(v5("c", 100));
+  Fixture fixture;
+  Client& first = fixture.join(v5("c", 100));
   first.subscribe("t", 1);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (int i = 1; i <= 3; ++i) publisher.publish("t", std::to_string(i), 1);
   first.lose();
-  Client& again = lab.join(with(v5("c", 100), PropertyId::receive_maximum, 1U));
+  Client& again = fixture.join(with(v5("c", 100), PropertyId::receive_maximum, 1U));
   publisher.publish("t", "4", 1);
   CHECK(again.all() == Lines{"t 1 q1 #1 dup"});
   again.send(ack(PacketType::puback, 2));  // Not sent on this connection, but on the first.
@@ -77,82 +77,82 @@ TEST_CASE("a window that is smaller after a reconnect lets out the old deliverie
 TEST_CASE(
     "[MQTT-3.1.2-24, -25] a message larger than the client takes is dropped, the publisher is not "
     "notified") {
-  Lab lab;
-  Client& small = lab.join(with(v5("c", 100), PropertyId::maximum_packet_size, 40U));
+  Fixture fixture;
+  Client& small = fixture.join(with(v5("c", 100), PropertyId::maximum_packet_size, 40U));
   small.subscribe("t", 1);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   CHECK(publisher.publish("t", std::string(60, 'x'), 1) == ReasonCode::success);
   CHECK(publisher.publish("t", "fits", 1) == ReasonCode::success);
   CHECK(small.next() == "t fits q1 #1");
-  CHECK(lab.drops(DropReason::packet_too_large) == 1);
+  CHECK(fixture.drops(DropReason::packet_too_large) == 1);
 }
 
 TEST_CASE("the Maximum Packet Size applies to each copy of a message, with its own identifier") {
-  Lab lab;
-  Client& small = lab.join(with(v5("c"), PropertyId::maximum_packet_size, 40U));
+  Fixture fixture;
+  Client& small = fixture.join(with(v5("c"), PropertyId::maximum_packet_size, 40U));
   small.subscribe({"t", mqtt::QoS::at_least_once}, 1);
   small.subscribe({"+", mqtt::QoS::at_least_once}, 2);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   publisher.publish("t", std::string(30, 'x'), 1);  // Each copy has 40 bytes.
   CHECK(small.all().size() == 2);
-  CHECK(lab.drops(DropReason::packet_too_large) == 0);
+  CHECK(fixture.drops(DropReason::packet_too_large) == 0);
   publisher.publish("t", std::string(31, 'x'), 1);
   CHECK(small.all().empty());
-  CHECK(lab.drops(DropReason::packet_too_large) == 2);
+  CHECK(fixture.drops(DropReason::packet_too_large) == 2);
 }
 
 TEST_CASE("a message that is too large for one client reaches the others that keep sessions") {
-  Lab lab;
+  Fixture fixture;
   const auto limited = [](std::string_view id) {
     return with(v5(id, 100), PropertyId::maximum_packet_size, 60U);
   };
-  Client& first = lab.join(limited("a"));
-  Client& second = lab.join(v5("b", 100));
-  Client& third = lab.join(limited("c"));
+  Client& first = fixture.join(limited("a"));
+  Client& second = fixture.join(v5("b", 100));
+  Client& third = fixture.join(limited("c"));
   for (Client* client : {&first, &second, &third}) client->subscribe("t", 1);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   CHECK(publisher.publish("t", std::string(200, 'x'), 1) == ReasonCode::success);
   CHECK(first.next().empty());
   CHECK(second.next_acknowledged() == "t " + std::string(200, 'x') + " q1 #1");
   CHECK(third.next().empty());
-  CHECK(lab.drops(DropReason::packet_too_large) == 2);
-  CHECK(lab.state().message_count() == 0);
+  CHECK(fixture.drops(DropReason::packet_too_large) == 2);
+  CHECK(fixture.state().message_count() == 0);
 }
 
 TEST_CASE("what waited and is too large for the connection is dropped then") {
-  Lab lab;
-  Client& first = lab.join(v5("c", 100));
+  Fixture fixture;
+  Client& first = fixture.join(v5("c", 100));
   first.subscribe("t", 1);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   publisher.publish("t", std::string(60, 'x'), 1);
   first.lose();
   publisher.publish("t", std::string(60, 'y'), 1);
-  Client& small = lab.join(with(v5("c", 100), PropertyId::maximum_packet_size, 40U));
+  Client& small = fixture.join(with(v5("c", 100), PropertyId::maximum_packet_size, 40U));
   CHECK(small.next().empty());
-  CHECK(lab.drops(DropReason::packet_too_large) == 2);
-  CHECK(lab.state().message_count() == 0);
+  CHECK(fixture.drops(DropReason::packet_too_large) == 2);
+  CHECK(fixture.state().message_count() == 0);
 }
 
 TEST_CASE("[MQTT-3.3.2-5, MQTT-3.3.2-6] a message expires in the queue; its interval counts down") {
-  Lab lab;
-  Client& first = lab.join(v5("c", 100));
+  Fixture fixture;
+  Client& first = fixture.join(v5("c", 100));
   first.subscribe("t", 1);
   first.lose();
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   const auto with_lifetime = [](std::string_view payload, std::uint32_t s) {
     return with(message("t", payload, 1), PropertyId::message_expiry_interval, s);
   };
   publisher.publish(with_lifetime("short", 1));
   publisher.publish(with_lifetime("long", 6));
-  lab.advance(3s);
-  Client& again = lab.join(v5("c", 100));
+  fixture.advance(3s);
+  Client& again = fixture.join(v5("c", 100));
   CHECK(again.next() == "t long q1 #1 expiry=3");
-  CHECK(lab.drops(DropReason::expired) == 1);
+  CHECK(fixture.drops(DropReason::expired) == 1);
 }
 
 TEST_CASE("a message delivered at once has its whole expiry interval") {
-  Lab lab;
-  Client& client = lab.join(v5("c"));
+  Fixture fixture;
+  Client& client = fixture.join(v5("c"));
   client.subscribe("t");
   client.send(with(message("t", "x"), PropertyId::message_expiry_interval, 1U));
   CHECK(client.next() == "t x expiry=1");
@@ -162,26 +162,26 @@ TEST_CASE("QoS 0 for who is away is kept only if mqtt.queue_qos0 says so") {
   for (const bool kept : {false, true}) {
     Config config = quiet();
     config.mqtt.queue_qos0 = kept;
-    Lab lab(config);
-    Client& client = lab.join(v5("c", 100));
+    Fixture fixture(config);
+    Client& client = fixture.join(v5("c", 100));
     client.subscribe("t", 1);
     client.lose();
-    lab.join(v5("p")).publish("t", "x", 0);
-    CHECK(lab.join(v5("c", 100)).next() == (kept ? "t x" : ""));
+    fixture.join(v5("p")).publish("t", "x", 0);
+    CHECK(fixture.join(v5("c", 100)).next() == (kept ? "t x" : ""));
   }
 }
 
 TEST_CASE("packet ids count up from 1, go round, and pass over those in flight") {
   Config config = quiet();
   config.limits.max_inflight = 3;
-  Lab lab(config);
-  Client& client = lab.join(v5("c"));
+  Fixture fixture(config);
+  Client& client = fixture.join(v5("c"));
   client.subscribe("t", 1);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   publisher.publish("t", "first", 1);
   CHECK(client.next() == "t first q1 #1");  // Never acknowledged.
   for (int i = 2; i <= 65'535; ++i) {
-    lab.batch([&] { publisher.send(message("t", "x", 1, 1)); });
+    fixture.batch([&] { publisher.send(message("t", "x", 1, 1)); });
     client.acknowledge(client.take<mqtt::Publish>());
   }
   publisher.publish("t", "round", 1);
@@ -191,33 +191,33 @@ TEST_CASE("packet ids count up from 1, go round, and pass over those in flight")
 TEST_CASE("a bridge gets as many messages as its window says, whatever limits.max_inflight is") {
   Config config = quiet();
   config.limits.max_inflight = 3;
-  Lab lab(config);
+  Fixture fixture(config);
   Origin origin;
   origin.bridge = true;
-  Client& bridge = lab.open(origin);
+  Client& bridge = fixture.open(origin);
   mqtt::Connect connect = v5("$bridge/west", 100);
   connect.properties.add(mqtt::PropertyId::receive_maximum, std::uint32_t{10});
   bridge.send(std::move(connect));
   bridge.drain();
   bridge.subscribe("t", 1);
-  Client& publisher = lab.join(v5("p"));
-  for (int i = 0; i < 20; ++i) lab.batch([&] { publisher.send(message("t", "x", 1, 1)); });
-  CHECK(lab.state().find_session("$bridge/west")->outgoing.inflight_count() == 10);
+  Client& publisher = fixture.join(v5("p"));
+  for (int i = 0; i < 20; ++i) fixture.batch([&] { publisher.send(message("t", "x", 1, 1)); });
+  CHECK(fixture.state().find_session("$bridge/west")->outgoing.inflight_count() == 10);
 }
 
 TEST_CASE("the messages in flight to a bridge are bounded in bytes") {
   Config config = quiet();
   config.limits.outbox_bytes = 10'000;
-  Lab lab(config);
+  Fixture fixture(config);
   Origin origin;
   origin.bridge = true;
-  Client& bridge = lab.open(origin);
+  Client& bridge = fixture.open(origin);
   bridge.send(v5("$bridge/west", 100));
   bridge.drain();
   bridge.subscribe("t", 1);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (int i = 0; i < 20; ++i) publisher.publish("t", std::string(5'000, 'x'), 1);
-  const Outgoing& queue = lab.state().find_session("$bridge/west")->outgoing;
+  const Outgoing& queue = fixture.state().find_session("$bridge/west")->outgoing;
   CHECK(queue.inflight_count() == 8);
   bridge.acknowledge(bridge.take<mqtt::Publish>());
   CHECK(queue.inflight_count() == 8);
@@ -227,37 +227,37 @@ TEST_CASE("the messages in flight to a bridge are bounded in bytes") {
 TEST_CASE("half of the packet ids stay free, so that the next one is found at once") {
   Config config = quiet();
   config.limits.max_inflight = 65'535;
-  Lab lab(config);
-  lab.join(v5("c", 100)).subscribe("t", 1);
-  lab.join(v5("c", 100)).lose();
-  Client& publisher = lab.join(v5("p"));
-  lab.batch([&] {  // Each batch ends with a check of the whole State.
+  Fixture fixture(config);
+  fixture.join(v5("c", 100)).subscribe("t", 1);
+  fixture.join(v5("c", 100)).lose();
+  Client& publisher = fixture.join(v5("p"));
+  fixture.batch([&] {  // Each batch ends with a check of the whole State.
     for (int i = 0; i < 33'000; ++i) publisher.send(message("t", "x", 1, 1));
   });
-  lab.join(v5("c", 100));
-  lab.advance(0ms);
-  CHECK(lab.state().find_session("c")->outgoing.inflight_count() == 32'768);
+  fixture.join(v5("c", 100));
+  fixture.advance(0ms);
+  CHECK(fixture.state().find_session("c")->outgoing.inflight_count() == 32'768);
 }
 
 TEST_CASE("a sink gets the window that it states, up to 32,768 messages of 100 bytes") {
-  Lab lab;
-  const auto join = [&lab](std::uint32_t window) -> Client& {
+  Fixture fixture;
+  const auto join = [&fixture](std::uint32_t window) -> Client& {
     mqtt::Connect connect = v5("$sink/a", 100);
     connect.properties.add_user(mqtt::kIdentityProperty, "1");
     if (window > 0) connect.properties.add(mqtt::PropertyId::receive_maximum, window);
-    Client& sink = lab.join_trusted(std::move(connect));
-    lab.advance(0ms);
+    Client& sink = fixture.join_trusted(std::move(connect));
+    fixture.advance(0ms);
     return sink;
   };
   Client& first = join(0);
   first.subscribe("#", 1);
   first.lose();
-  Client& publisher = lab.join(v5("p"));
-  lab.batch([&] {
+  Client& publisher = fixture.join(v5("p"));
+  fixture.batch([&] {
     for (int i = 0; i < 33'000; ++i)
       publisher.send(message(std::string(100, 't'), std::string(100, 'x'), 1, 1));
   });
-  const Outgoing& queue = lab.state().find_session("$sink/a")->outgoing;
+  const Outgoing& queue = fixture.state().find_session("$sink/a")->outgoing;
   join(0).lose();
   CHECK(queue.inflight_count() == 1'000);
   join(1'500).lose();
@@ -269,46 +269,48 @@ TEST_CASE("a sink gets the window that it states, up to 32,768 messages of 100 b
 TEST_CASE("the messages in flight to a sink fit its outbox, and follow the committed PUBACKs") {
   Config config = quiet();
   config.limits.outbox_bytes = 50'000;
-  Lab lab(config);
+  Fixture fixture(config);
   Client& sink =
-      lab.join_trusted(with(v5("$sink/a", 100), mqtt::PropertyId::receive_maximum, 1'000U));
+      fixture.join_trusted(with(v5("$sink/a", 100), mqtt::PropertyId::receive_maximum, 1'000U));
   sink.subscribe("t", 1);
-  Client& publisher = lab.join(v5("p"));
-  lab.batch([&] {  // Each counts as 1,000 bytes.
+  Client& publisher = fixture.join(v5("p"));
+  fixture.batch([&] {  // Each counts as 1,000 bytes.
     for (int i = 0; i < 300; ++i) publisher.send(message("t", std::string(912, 'x'), 1, 1));
   });
   CHECK(sink.drain().size() == 200);
-  lab.holds_commits = true;
+  fixture.holds_commits = true;
   sink.send(ack(mqtt::PacketType::puback, 1));
   CHECK(sink.drain().empty());
-  lab.commit();
+  fixture.commit();
   CHECK(sink.drain().size() == 1);
 }
 
 TEST_CASE("a large window is sent in pages, others' messages in between") {
   Config config = quiet();
   config.limits.max_inflight = 2'000;
-  Lab lab(config);
-  lab.join(v5("c", 100)).subscribe("t", 1);
-  lab.join(v5("c", 100)).lose();
-  Client& other = lab.join(v5("o"));
+  Fixture fixture(config);
+  fixture.join(v5("c", 100)).subscribe("t", 1);
+  fixture.join(v5("c", 100)).lose();
+  Client& other = fixture.join(v5("o"));
   other.subscribe("o", 1);
-  Client& publisher = lab.join(v5("p"));
-  lab.batch([&] {
+  Client& publisher = fixture.join(v5("p"));
+  fixture.batch([&] {
     for (int i = 0; i < 3'000; ++i) publisher.send(message("t", std::to_string(i), 1, 1));
   });
   publisher.drain();
-  const auto goes_on = [&lab] { lab.batch([&lab] { lab.primary().tick(lab.now); }); };
+  const auto goes_on = [&fixture] {
+    fixture.batch([&fixture] { fixture.primary().tick(fixture.now); });
+  };
   for (const bool dup : {false, true}) {
-    Client& client = lab.join(with(v5("c", 100), PropertyId::receive_maximum, 1'500U));
+    Client& client = fixture.join(with(v5("c", 100), PropertyId::receive_maximum, 1'500U));
     std::vector<mqtt::Packet> got = client.drain();
     CHECK(got.size() < 200);
     CHECK(publisher.publish("o", "x", 1) == ReasonCode::success);
     CHECK_FALSE(other.next_acknowledged().empty());
     goes_on();
     CHECK(client.drain().size() < 1'400);
-    lab.advance(0ms);
-    const Outgoing& outgoing = lab.state().find_session("c")->outgoing;
+    fixture.advance(0ms);
+    const Outgoing& outgoing = fixture.state().find_session("c")->outgoing;
     CHECK(outgoing.inflight_count() == 1'500);
     CHECK(describe(got.back()) == "t 99 q1 #100" + std::string(dup ? " dup" : ""));
     client.lose();
@@ -325,18 +327,18 @@ TEST_CASE("a backlog is sent, and sent again, only as far as it fits into the ou
     std::size_t sent;
   };
   for (const Case one : {Case{false, 1'000, 150}, {true, 1'000, 150}, {false, 10'000, 100}}) {
-    Lab lab(config);
-    Client& first = lab.join(v5("c", 100));
+    Fixture fixture(config);
+    Client& first = fixture.join(v5("c", 100));
     first.subscribe("t", 1);
     if (!one.was_in_flight) first.lose();
-    Client& publisher = lab.join(v5("p"));
+    Client& publisher = fixture.join(v5("p"));
     const std::string payload(one.size - 1, 'x');  // The topic counts, too.
-    lab.batch([&] {
+    fixture.batch([&] {
       for (int i = 0; i < 300; ++i) publisher.send(message("t", payload, 1, 1));
     });
     if (one.was_in_flight) first.lose();
-    Client& client = lab.join(v5("c", 100));
-    lab.advance(0ms);
+    Client& client = fixture.join(v5("c", 100));
+    fixture.advance(0ms);
     const std::vector<mqtt::Packet> got = client.drain();
     REQUIRE(got.size() == one.sent);
     client.acknowledge(std::get<mqtt::Publish>(got.front()));
@@ -347,44 +349,44 @@ TEST_CASE("a backlog is sent, and sent again, only as far as it fits into the ou
 TEST_CASE("what comes while a large window is sent stays behind it, and acknowledgements count") {
   Config config = quiet();
   config.limits.max_inflight = 500;
-  Lab lab(config);
-  lab.join(v5("c", 100)).subscribe("t", 1);
-  lab.join(v5("c", 100)).lose();
-  Client& publisher = lab.join(v5("p"));
+  Fixture fixture(config);
+  fixture.join(v5("c", 100)).subscribe("t", 1);
+  fixture.join(v5("c", 100)).lose();
+  Client& publisher = fixture.join(v5("p"));
   const auto publish = [&](int from, int to) {
-    lab.batch([&] {
+    fixture.batch([&] {
       for (int i = from; i < to; ++i) publisher.send(message("t", std::to_string(i), 1, 1));
     });
   };
   publish(0, 1'000);
-  Client& client = lab.join(v5("c", 100));
+  Client& client = fixture.join(v5("c", 100));
   publish(1'000, 1'100);
   int next = 0;
   while (next < 1'100) {
     std::vector<mqtt::Packet> got = client.drain();
     REQUIRE_FALSE(got.empty());
-    CHECK(lab.state().find_session("c")->outgoing.inflight_count() <= 500);
+    CHECK(fixture.state().find_session("c")->outgoing.inflight_count() <= 500);
     for (const mqtt::Packet& packet : got) {
       const auto& publish_packet = std::get<mqtt::Publish>(packet);
       CHECK(publish_packet.payload == std::to_string(next++));
       client.acknowledge(publish_packet);
     }
-    lab.advance(0ms);
+    fixture.advance(0ms);
   }
-  CHECK(lab.state().find_session("c")->outgoing.size() == 0);
+  CHECK(fixture.state().find_session("c")->outgoing.size() == 0);
 }
 
 TEST_CASE("a message without the right to be read is not delivered, and that is counted") {
   auto acl = Acl::parse("topic write #\ntopic read open/#\n");
   REQUIRE(acl);
-  Lab lab(quiet(), {Anonymous::everywhere, {}, std::make_shared<const Acl>(*acl)});
-  Client& client = lab.join(v5("c"));
+  Fixture fixture(quiet(), {Anonymous::everywhere, {}, std::make_shared<const Acl>(*acl)});
+  Client& client = fixture.join(v5("c"));
   client.subscribe("#");
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   publisher.publish("secret", "x");
   publisher.publish("open/x", "x");
   CHECK(client.all() == Lines{"open/x x"});
-  CHECK(lab.drops(DropReason::not_authorized) == 1);
+  CHECK(fixture.drops(DropReason::not_authorized) == 1);
 }
 
 TEST_CASE("a message that no packet can hold with a topic is dropped") {

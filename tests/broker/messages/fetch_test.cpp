@@ -2,7 +2,7 @@
 
 #include "broker/operate.hpp"
 #include "store/bodies.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <string>
 #include <utility>
@@ -25,22 +25,22 @@ std::string line(int number) {
 }
 
 // Everybody's bodies that may leave memory do so.
-void evict(Lab& lab) {
+void evict(Fixture& fixture) {
   for (int i = 0; i < 3; ++i) {
-    lab.advance(2s);
-    lab.settle();
+    fixture.advance(2s);
+    fixture.settle();
   }
 }
 
 // A session that is away, with messages 1 to `count` in its queue on disk.
-void leave_queue(Lab& lab, int count, int qos, const std::string& filter = "t") {
-  Client& client = lab.join(v5("c", 100'000));
+void leave_queue(Fixture& fixture, int count, int qos, const std::string& filter = "t") {
+  Client& client = fixture.join(v5("c", 100'000));
   client.subscribe(filter, qos);
   client.lose();
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (int i = 1; i <= count; ++i) publisher.publish("t", line(i), qos);
-  evict(lab);
-  const Outgoing& outgoing = lab.state().find_session("c")->outgoing;
+  evict(fixture);
+  const Outgoing& outgoing = fixture.state().find_session("c")->outgoing;
   for (std::size_t i = 0; i < outgoing.size(); ++i) REQUIRE(outgoing[i].on_disk());
 }
 
@@ -72,27 +72,27 @@ std::vector<std::string> numbers(int first, int last) {
 }
 
 // Answers the next request with what the store holds; false if there is none.
-bool answer_request(Lab& lab) {
-  const auto request = lab.primary().take_body_request();
+bool answer_request(Fixture& fixture) {
+  const auto request = fixture.primary().take_body_request();
   if (!request) return false;
-  const BodiesRead read = read_bodies(lab.store(), request->ids);
+  const BodiesRead read = read_bodies(fixture.store(), request->ids);
   REQUIRE(read.failed.empty());
-  lab.primary().bodies_read(request->number, read.bodies, {}, lab.now);
-  lab.settle();
+  fixture.primary().bodies_read(request->number, read.bodies, {}, fixture.now);
+  fixture.settle();
   return true;
 }
 
 // The answer to the next request is that one of its messages cannot be read.
-void answer_with_loss(Lab& lab, std::size_t lost_index) {
-  const auto request = lab.primary().take_body_request();
+void answer_with_loss(Fixture& fixture, std::size_t lost_index) {
+  const auto request = fixture.primary().take_body_request();
   REQUIRE(request.has_value());
   REQUIRE(request->ids.size() > lost_index);
   std::vector<MessageId> ids = request->ids;
   const MessageId lost = ids[lost_index];
   std::erase(ids, lost);
-  const std::vector<MessageRef> bodies = read_bodies(lab.store(), ids).bodies;
-  lab.primary().bodies_read(request->number, bodies, {lost}, lab.now);
-  lab.settle();
+  const std::vector<MessageRef> bodies = read_bodies(fixture.store(), ids).bodies;
+  fixture.primary().bodies_read(request->number, bodies, {lost}, fixture.now);
+  fixture.settle();
 }
 
 }  // namespace
@@ -100,107 +100,107 @@ void answer_with_loss(Lab& lab, std::size_t lost_index) {
 TEST_CASE("a queue on disk comes complete and in order when its client is back") {
   for (const int qos : {1, 2}) {
     INFO("QoS ", qos);
-    Lab lab(tiny());
-    leave_queue(lab, 1'000, qos);
-    CHECK(payloads(lab.join(v5("c", 100'000))) == numbers(1, 1'000));
-    CHECK(lab.state().message_count() == 0);
-    CHECK(lab.state().find_session("c")->outgoing.size() == 0);
+    Fixture fixture(tiny());
+    leave_queue(fixture, 1'000, qos);
+    CHECK(payloads(fixture.join(v5("c", 100'000))) == numbers(1, 1'000));
+    CHECK(fixture.state().message_count() == 0);
+    CHECK(fixture.state().find_session("c")->outgoing.size() == 0);
   }
 }
 
 TEST_CASE("a queue on disk survives the process") {
-  Lab lab(tiny());
-  leave_queue(lab, 300, 1);
-  lab.restart();
-  CHECK(payloads(lab.join(v5("c", 100'000))) == numbers(1, 300));
+  Fixture fixture(tiny());
+  leave_queue(fixture, 300, 1);
+  fixture.restart();
+  CHECK(payloads(fixture.join(v5("c", 100'000))) == numbers(1, 300));
 }
 
 TEST_CASE("messages larger than one fetch are delivered too, and no read is wasted") {
   Config config = tiny();
   config.limits.max_inflight = 2;
-  Lab lab(config);
-  Client& client = lab.join(v5("c", 100'000));
+  Fixture fixture(config);
+  Client& client = fixture.join(v5("c", 100'000));
   client.subscribe("t", 1);
   client.lose();
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (int i = 1; i <= 9; ++i) publisher.publish("t", line(i) + std::string(600'000, 'p'), 1);
-  evict(lab);
-  lab.reads_bodies = false;
-  Client& back = lab.join(v5("c", 100'000));
+  evict(fixture);
+  fixture.reads_bodies = false;
+  Client& back = fixture.join(v5("c", 100'000));
   int requests = 0;
-  while (requests < 20 && answer_request(lab)) ++requests;
+  while (requests < 20 && answer_request(fixture)) ++requests;
   REQUIRE(requests < 6);  // The window is full: what would be read has to leave again.
-  lab.reads_bodies = true;
-  lab.settle();
+  fixture.reads_bodies = true;
+  fixture.settle();
   std::vector<std::string> got;
   for (const std::string& payload : payloads(back)) got.push_back(payload.substr(0, 1));
   CHECK(got == numbers(1, 9));
 }
 
 TEST_CASE("what comes meanwhile does not overtake what is being read") {
-  Lab lab(tiny());
-  leave_queue(lab, 3, 1);
-  lab.reads_bodies = false;
-  Client& client = lab.join(v5("c", 100'000));
-  Client& publisher = lab.join(v5("p2"));
+  Fixture fixture(tiny());
+  leave_queue(fixture, 3, 1);
+  fixture.reads_bodies = false;
+  Client& client = fixture.join(v5("c", 100'000));
+  Client& publisher = fixture.join(v5("p2"));
   publisher.publish("t", "4", 1);
   CHECK(client.next().empty());
-  CHECK(answer_request(lab));
+  CHECK(answer_request(fixture));
   CHECK(client.all() == Lines{"t 1 q1 #1", "t 2 q1 #2", "t 3 q1 #3", "t 4 q1 #4"});
 }
 
 TEST_CASE("what is in flight is read back and sent again, before all that waits") {
   Config config = tiny();
   config.limits.max_inflight = 2;
-  Lab lab(config);
-  Client& client = lab.join(v5("c", 100'000));
+  Fixture fixture(config);
+  Client& client = fixture.join(v5("c", 100'000));
   client.subscribe("t", 2);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (int i = 1; i <= 3; ++i) publisher.publish("t", line(i), 2);
   client.send(ack(PacketType::pubrec, 1));
   CHECK(client.all() == Lines{"t 1 q2 #1", "t 2 q2 #2", "PUBREL #1"});
   client.lose();
-  evict(lab);
-  CHECK(lab.state().find_session("c")->outgoing[1].on_disk());
+  evict(fixture);
+  CHECK(fixture.state().find_session("c")->outgoing[1].on_disk());
   SUBCASE("in this process") {}
   SUBCASE("in the next one") {
-    lab.restart();
+    fixture.restart();
   }
-  lab.reads_bodies = false;
-  Client& back = lab.join(v5("c", 100'000));
+  fixture.reads_bodies = false;
+  Client& back = fixture.join(v5("c", 100'000));
   CHECK(back.all() == Lines{"PUBREL #1"});
-  CHECK(answer_request(lab));
+  CHECK(answer_request(fixture));
   CHECK(back.all() == Lines{"t 2 q2 #2 dup", "t 3 q2 #3"});  // The PUBREL is outside the window.
   back.send(ack(PacketType::pubcomp, 1));
-  while (answer_request(lab)) {
+  while (answer_request(fixture)) {
   }
   CHECK(back.all().empty());
 }
 
 TEST_CASE("what has expired on disk is dropped without being read") {
-  Lab lab(tiny());
-  Client& client = lab.join(v5("c", 100'000));
+  Fixture fixture(tiny());
+  Client& client = fixture.join(v5("c", 100'000));
   client.subscribe("t", 1);
   client.lose();
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   using mqtt::PropertyId;
   for (int i = 1; i <= 5; ++i)
     publisher.publish(with(message("t", line(i), 1), PropertyId::message_expiry_interval, 10U));
-  evict(lab);
-  lab.advance(10s);
-  lab.reads_bodies = false;
-  Client& back = lab.join(v5("c", 100'000));
-  CHECK_FALSE(lab.primary().take_body_request().has_value());
-  CHECK(lab.drops(DropReason::expired) == 5);
+  evict(fixture);
+  fixture.advance(10s);
+  fixture.reads_bodies = false;
+  Client& back = fixture.join(v5("c", 100'000));
+  CHECK_FALSE(fixture.primary().take_body_request().has_value());
+  CHECK(fixture.drops(DropReason::expired) == 5);
   CHECK(back.next().empty());
-  CHECK(lab.state().message_count() == 0);
+  CHECK(fixture.state().message_count() == 0);
 }
 
 TEST_CASE("a session waits at a message that cannot be read, and gets all in order after a retry") {
-  Lab lab(tiny());
-  leave_queue(lab, 5, 1);
-  lab.reads_bodies = false;
-  Client& client = lab.join(v5("c", 100'000));
+  Fixture fixture(tiny());
+  leave_queue(fixture, 5, 1);
+  fixture.reads_bodies = false;
+  Client& client = fixture.join(v5("c", 100'000));
   int readable = 0;
   SUBCASE("the first") {}
   SUBCASE("one between") {
@@ -209,135 +209,135 @@ TEST_CASE("a session waits at a message that cannot be read, and gets all in ord
   SUBCASE("the last") {
     readable = 4;
   }
-  answer_with_loss(lab, static_cast<std::size_t>(readable));
+  answer_with_loss(fixture, static_cast<std::size_t>(readable));
   CHECK(payloads(client) == numbers(1, readable));
-  CHECK_FALSE(lab.primary().take_body_request().has_value());
-  CHECK(lab.context().telemetry.notes.problems.is_open(ProblemKind::unreadable_message, "c"));
-  lab.reads_bodies = true;
-  lab.advance(1s);
-  lab.settle();
+  CHECK_FALSE(fixture.primary().take_body_request().has_value());
+  CHECK(fixture.context().telemetry.notes.problems.is_open(ProblemKind::unreadable_message, "c"));
+  fixture.reads_bodies = true;
+  fixture.advance(1s);
+  fixture.settle();
   CHECK(payloads(client) == numbers(readable + 1, 5));
-  CHECK(lab.context().telemetry.drops.total() == 0);
-  CHECK(next_fetch_retry(lab.context()).is_never());
+  CHECK(fixture.context().telemetry.drops.total() == 0);
+  CHECK(next_fetch_retry(fixture.context()).is_never());
 }
 
 TEST_CASE("a read that keeps failing is retried less often, and other sessions continue") {
-  Lab lab(tiny());
-  Client& away = lab.join(v5("other", 100'000));
+  Fixture fixture(tiny());
+  Client& away = fixture.join(v5("other", 100'000));
   away.subscribe("u", 1);
   away.lose();
-  lab.join(v5("p2")).publish("u", "1", 1);
-  leave_queue(lab, 1, 1);
-  lab.reads_bodies = false;
-  lab.join(v5("c", 100'000));
+  fixture.join(v5("p2")).publish("u", "1", 1);
+  leave_queue(fixture, 1, 1);
+  fixture.reads_bodies = false;
+  fixture.join(v5("c", 100'000));
   for (const Milliseconds delay : {100ms, 200ms, 400ms, 800ms, 1'600ms, 2'000ms, 2'000ms}) {
-    answer_with_loss(lab, 0);
-    CHECK(next_fetch_retry(lab.context()) - lab.now == delay);
+    answer_with_loss(fixture, 0);
+    CHECK(next_fetch_retry(fixture.context()) - fixture.now == delay);
     if (delay == 800ms) {
-      Client& other = lab.join(v5("other", 100'000));
-      CHECK(answer_request(lab));
+      Client& other = fixture.join(v5("other", 100'000));
+      CHECK(answer_request(fixture));
       CHECK(payloads(other) == numbers(1, 1));
     }
-    lab.advance(2s);
+    fixture.advance(2s);
   }
-  CHECK(lab.state().find_session("c")->outgoing.size() == 1);
+  CHECK(fixture.state().find_session("c")->outgoing.size() == 1);
 }
 
 TEST_CASE("a message in flight that cannot be read stays in flight") {
-  Lab lab(tiny());
-  Client& client = lab.join(v5("c", 100'000));
+  Fixture fixture(tiny());
+  Client& client = fixture.join(v5("c", 100'000));
   client.subscribe("t", 1);
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   for (int i = 1; i <= 3; ++i) publisher.publish("t", line(i), 1);
   CHECK(client.all().size() == 3);
   client.lose();
-  evict(lab);
-  lab.reads_bodies = false;
-  Client& back = lab.join(v5("c", 100'000));
-  answer_with_loss(lab, 1);
+  evict(fixture);
+  fixture.reads_bodies = false;
+  Client& back = fixture.join(v5("c", 100'000));
+  answer_with_loss(fixture, 1);
   CHECK(back.all() == Lines{"t 1 q1 #1 dup"});
-  lab.advance(1s);
-  CHECK(answer_request(lab));
+  fixture.advance(1s);
+  CHECK(answer_request(fixture));
   CHECK(back.all() == Lines{"t 2 q1 #2 dup", "t 3 q1 #3 dup"});
 }
 
 TEST_CASE("the answer to a connection that was taken over helps the one that took over") {
-  Lab lab(tiny());
-  leave_queue(lab, 5, 1);
-  lab.reads_bodies = false;
-  Client& first = lab.join(v5("c", 100'000));
-  const auto asked_by_first = lab.primary().take_body_request();
+  Fixture fixture(tiny());
+  leave_queue(fixture, 5, 1);
+  fixture.reads_bodies = false;
+  Client& first = fixture.join(v5("c", 100'000));
+  const auto asked_by_first = fixture.primary().take_body_request();
   REQUIRE(asked_by_first.has_value());
-  Client& second = lab.join(v5("c", 100'000));
+  Client& second = fixture.join(v5("c", 100'000));
   CHECK(first.closed());
   SUBCASE("the old answer comes first") {
-    lab.primary().bodies_read(asked_by_first->number, {}, {}, lab.now);
-    lab.settle();
-    CHECK(answer_request(lab));
+    fixture.primary().bodies_read(asked_by_first->number, {}, {}, fixture.now);
+    fixture.settle();
+    CHECK(answer_request(fixture));
   }
   SUBCASE("the old answer comes last") {
-    CHECK(answer_request(lab));
-    lab.primary().bodies_read(asked_by_first->number, {}, {}, lab.now);
-    lab.settle();
+    CHECK(answer_request(fixture));
+    fixture.primary().bodies_read(asked_by_first->number, {}, {}, fixture.now);
+    fixture.settle();
   }
   CHECK(payloads(second) == numbers(1, 5));
-  CHECK(lab.context().ongoing.fetching.empty());
+  CHECK(fixture.context().ongoing.fetching.empty());
 }
 
 TEST_CASE("a connection that closes while it waits leaves the queue as it was") {
-  Lab lab(tiny());
-  leave_queue(lab, 5, 1);
-  lab.reads_bodies = false;
-  Client& client = lab.join(v5("c", 100'000));
+  Fixture fixture(tiny());
+  leave_queue(fixture, 5, 1);
+  fixture.reads_bodies = false;
+  Client& client = fixture.join(v5("c", 100'000));
   client.lose();
-  CHECK(answer_request(lab));
-  CHECK(lab.context().ongoing.fetching.empty());
-  lab.reads_bodies = true;
-  CHECK(payloads(lab.join(v5("c", 100'000))) == numbers(1, 5));
+  CHECK(answer_request(fixture));
+  CHECK(fixture.context().ongoing.fetching.empty());
+  fixture.reads_bodies = true;
+  CHECK(payloads(fixture.join(v5("c", 100'000))) == numbers(1, 5));
 }
 
 TEST_CASE("several connections may wait for one message") {
-  Lab lab(tiny());
+  Fixture fixture(tiny());
   for (const char* const id : {"a", "b"}) {
-    Client& client = lab.join(v5(id, 100'000));
+    Client& client = fixture.join(v5(id, 100'000));
     client.subscribe("t", 1);
     client.lose();
   }
-  lab.join(v5("p")).publish("t", "1", 1);
-  evict(lab);
-  lab.reads_bodies = false;
-  Client& a = lab.connect(v5("a", 100'000));
-  Client& b = lab.connect(v5("b", 100'000));
-  while (answer_request(lab)) {
+  fixture.join(v5("p")).publish("t", "1", 1);
+  evict(fixture);
+  fixture.reads_bodies = false;
+  Client& a = fixture.connect(v5("a", 100'000));
+  Client& b = fixture.connect(v5("b", 100'000));
+  while (answer_request(fixture)) {
   }
   CHECK(a.all() == Lines{"CONNACK present", "t 1 q1 #1"});
   CHECK(b.all() == Lines{"CONNACK present", "t 1 q1 #1"});
 }
 
 TEST_CASE("an operator can purge and delete what is on disk, also while it is being read") {
-  Lab lab(tiny());
-  leave_queue(lab, 5, 1);
-  lab.reads_bodies = false;
-  Client& client = lab.join(v5("c", 100'000));
-  const auto request = lab.primary().take_body_request();
+  Fixture fixture(tiny());
+  leave_queue(fixture, 5, 1);
+  fixture.reads_bodies = false;
+  Client& client = fixture.join(v5("c", 100'000));
+  const auto request = fixture.primary().take_body_request();
   REQUIRE(request.has_value());
   const auto operate = [&](auto act) {
-    Step step(lab.context(), lab.now, lab.primary().effects());
+    Step step(fixture.context(), fixture.now, fixture.primary().effects());
     act(step);
-    lab.settle();
+    fixture.settle();
   };
   SUBCASE("purge") {
     operate([](Step& step) { CHECK(purge_queue(step, "c") == 5U); });
-    CHECK(lab.drops(DropReason::purged) == 5);
+    CHECK(fixture.drops(DropReason::purged) == 5);
   }
   SUBCASE("delete") {
     operate([](Step& step) { CHECK(delete_session(step, "c")); });
-    CHECK(lab.drops(DropReason::session_ended) == 5);
+    CHECK(fixture.drops(DropReason::session_ended) == 5);
   }
-  CHECK(lab.state().message_count() == 0);
-  lab.primary().bodies_read(request->number, {}, request->ids, lab.now);
-  lab.settle();
-  CHECK(lab.state().body_bytes() == 0);
+  CHECK(fixture.state().message_count() == 0);
+  fixture.primary().bodies_read(request->number, {}, request->ids, fixture.now);
+  fixture.settle();
+  CHECK(fixture.state().body_bytes() == 0);
   for (const std::string& got : client.all()) CHECK(got == "DISCONNECT 0x98");
 }
 
@@ -345,67 +345,67 @@ TEST_CASE("a full queue makes room of what is on disk like of any other") {
   Config config = tiny();
   config.limits.max_queued_messages = 5;
   config.queue_full.usual = QueueFull::drop_oldest;
-  Lab lab(config);
-  leave_queue(lab, 5, 1);
-  Client& publisher = lab.join(v5("p2"));
+  Fixture fixture(config);
+  leave_queue(fixture, 5, 1);
+  Client& publisher = fixture.join(v5("p2"));
   publisher.publish("t", "6", 1);
   publisher.publish("t", "7", 1);
-  CHECK(lab.drops(DropReason::queue_full) == 2);
-  CHECK(payloads(lab.join(v5("c", 100'000))) == numbers(3, 7));
+  CHECK(fixture.drops(DropReason::queue_full) == 2);
+  CHECK(payloads(fixture.join(v5("c", 100'000))) == numbers(3, 7));
 }
 
 TEST_CASE("what has expired on disk makes room in a full queue") {
   Config config = tiny();
   config.limits.max_queued_messages = 1;
   config.queue_full.usual = QueueFull::reject;
-  Lab lab(config);
-  Client& client = lab.join(v5("c", 100'000));
+  Fixture fixture(config);
+  Client& client = fixture.join(v5("c", 100'000));
   client.subscribe("t", 1);
   client.lose();
-  Client& publisher = lab.join(v5("p"));
+  Client& publisher = fixture.join(v5("p"));
   publisher.publish(with(message("t", "old", 1), mqtt::PropertyId::message_expiry_interval, 10U));
-  evict(lab);
+  evict(fixture);
   CHECK(publisher.publish("t", "new", 1) == mqtt::ReasonCode::quota_exceeded);
-  lab.advance(10s);
+  fixture.advance(10s);
   CHECK(publisher.publish("t", "new", 1) == mqtt::ReasonCode::success);
-  CHECK(lab.drops(DropReason::expired) == 1);
+  CHECK(fixture.drops(DropReason::expired) == 1);
 }
 
 TEST_CASE("what a shared subscription has on disk goes to another member by reference") {
-  Lab lab(tiny());
-  leave_queue(lab, 5, 1, "$share/g/t");
-  Client& heir = lab.join(v5("heir", 100'000));
-  heir.subscribe("$share/g/t", 1);
+  Fixture fixture(tiny());
+  leave_queue(fixture, 5, 1, "$share/g/t");
+  Client& successor = fixture.join(v5("heir", 100'000));
+  successor.subscribe("$share/g/t", 1);
   bool online = true;
   SUBCASE("that is there") {}
   SUBCASE("that is away") {
-    heir.lose();
+    successor.lose();
     online = false;
   }
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   CHECK(delete_session(step, "c"));
-  lab.settle();
-  lab.advance(0ms);
-  CHECK(lab.drops(DropReason::session_ended) == 0);
-  CHECK(payloads(online ? heir : lab.join(v5("heir", 100'000))) == numbers(1, 5));
-  CHECK(lab.state().message_count() == 0);
+  fixture.settle();
+  fixture.advance(0ms);
+  CHECK(fixture.drops(DropReason::session_ended) == 0);
+  CHECK(payloads(online ? successor : fixture.join(v5("heir", 100'000))) == numbers(1, 5));
+  CHECK(fixture.state().message_count() == 0);
 }
 
 TEST_CASE("what a member gets by reference and must not read goes on to one that may") {
   const auto rules = Acl::parse("topic readwrite #\npattern deny %c\n");
   REQUIRE(rules);
-  Lab lab(tiny(), {Anonymous::everywhere, {}, std::make_shared<const Acl>(*rules)});
-  leave_queue(lab, 5, 1, "$share/g/+");
-  Client& denied = lab.join(v5("t", 100'000));
+  Fixture fixture(tiny(), {Anonymous::everywhere, {}, std::make_shared<const Acl>(*rules)});
+  leave_queue(fixture, 5, 1, "$share/g/+");
+  Client& denied = fixture.join(v5("t", 100'000));
   denied.subscribe("$share/g/+", 1);
-  Client& allowed = lab.join(v5("allowed", 100'000));
+  Client& allowed = fixture.join(v5("allowed", 100'000));
   allowed.subscribe("$share/g/+", 1);
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   CHECK(delete_session(step, "c"));
-  lab.settle();
-  lab.advance(0ms);
+  fixture.settle();
+  fixture.advance(0ms);
   CHECK(payloads(allowed).size() == 5);
   CHECK(payloads(denied).empty());
-  CHECK(lab.drops(DropReason::not_authorized) == 0);
-  CHECK(lab.state().message_count() == 0);
+  CHECK(fixture.drops(DropReason::not_authorized) == 0);
+  CHECK(fixture.state().message_count() == 0);
 }

@@ -1,7 +1,7 @@
 #include "broker/messages/gathering.hpp"
 
 #include "core/primary.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 using namespace tandemq;
 

@@ -1,7 +1,7 @@
 #include "base/text.hpp"
 #include "broker/operate.hpp"
 #include "net/change_harm.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <memory>
 #include <string>
@@ -15,15 +15,16 @@ Config with_expiry_rules(Config config = quiet()) {
   return config;
 }
 
-void add_expiry_rules(Lab& lab) {
-  lab.batch([&] {
-    lab.primary().broker().reload(with_expiry_rules(lab.context().policy.config),
-                                  lab.context().policy.access, lab.now, lab.primary().effects());
+void add_expiry_rules(Fixture& fixture) {
+  fixture.batch([&] {
+    fixture.primary().broker().reload(with_expiry_rules(fixture.context().policy.config),
+                                      fixture.context().policy.access, fixture.now,
+                                      fixture.primary().effects());
   });
 }
 
-Client& join_valve(Lab& lab, std::string_view filter = "#") {
-  Client& valve = lab.join(v311("valve", false));
+Client& join_valve(Fixture& fixture, std::string_view filter = "#") {
+  Client& valve = fixture.join(v311("valve", false));
   valve.subscribe(filter, 2);
   return valve;
 }
@@ -40,29 +41,29 @@ TEST_CASE("no message is sent at the age of its rule, whenever the rule was adde
     const int qos = (variant & 16U) != 0 ? 2 : 1;
     Config config = is_rule_late ? quiet() : with_expiry_rules();
     if ((variant & 32U) != 0) config.memory.message_cache_bytes = 1;
-    Lab lab(config);
-    Client& valve = join_valve(lab);
+    Fixture fixture(config);
+    Client& valve = join_valve(fixture);
     if (!was_sent) valve.lose();
-    Client& publisher = lab.join(v311("publisher"));
+    Client& publisher = fixture.join(v311("publisher"));
     publisher.publish("command", "open", qos);
     publisher.publish("kept", "value", qos);
     if (was_sent) valve.lose();
-    lab.advance(is_old ? 60s : 59s);
-    if (restarts) lab.restart();
-    if (is_rule_late) add_expiry_rules(lab);
-    Client& returned = lab.join(v311("valve", false));
-    lab.advance(0ms);
+    fixture.advance(is_old ? 60s : 59s);
+    if (restarts) fixture.restart();
+    if (is_rule_late) add_expiry_rules(fixture);
+    Client& returned = fixture.join(v311("valve", false));
+    fixture.advance(0ms);
     if (!is_old) CHECK(returned.take<mqtt::Publish>().topic == "command");
     if (is_old && was_sent && qos == 2)
       CHECK(returned.take<mqtt::Ack>().type == mqtt::PacketType::pubrel);
     CHECK(returned.take<mqtt::Publish>().topic == "kept");
-    CHECK(lab.drops(DropReason::expired) == (is_old ? 1U : 0U));
+    CHECK(fixture.drops(DropReason::expired) == (is_old ? 1U : 0U));
   }
 }
 
 TEST_CASE("a message gets the deadline of its rule however it enters") {
-  Lab lab(with_expiry_rules());
-  Client& receiver = lab.join(v5("receiver"));
+  Fixture fixture(with_expiry_rules());
+  Client& receiver = fixture.join(v5("receiver"));
   receiver.subscribe("t", 1);
   const auto next_interval = [&] {
     const auto packet = receiver.take<mqtt::Publish>();
@@ -71,7 +72,7 @@ TEST_CASE("a message gets the deadline of its rule however it enters") {
   };
   Origin origin;
   origin.fast_path = true;
-  Client& publisher = lab.open(origin);
+  Client& publisher = fixture.open(origin);
   publisher.send(v5("publisher"));
   for (const std::uint32_t own_s : {10U, 600U}) {
     publisher.publish(with(message("t", "x", 1), mqtt::PropertyId::message_expiry_interval, own_s));
@@ -85,46 +86,46 @@ TEST_CASE("a message gets the deadline of its rule however it enters") {
   Message built;
   built.topic = "t";
   built.qos = mqtt::QoS::at_least_once;
-  lab.step(ReceivedOnRoute{publisher.id(), publisher.routes.back(),
-                           std::make_shared<Message>(built), 999});
+  fixture.step(ReceivedOnRoute{publisher.id(), publisher.routes.back(),
+                               std::make_shared<Message>(built), 999});
   CHECK(next_interval() == 60);
-  lab.batch([&] {
-    Step step(lab.context(), lab.now, lab.primary().effects());
+  fixture.batch([&] {
+    Step step(fixture.context(), fixture.now, fixture.primary().effects());
     CHECK(publish_message(step, built).has_value());
   });
   CHECK(next_interval() == 60);
-  Client& dying = lab.join(with_will(v311("dying"), will("t", "gone")));
-  lab.advance(100s);
+  Client& dying = fixture.join(with_will(v311("dying"), will("t", "gone")));
+  fixture.advance(100s);
   dying.lose();
-  lab.advance(0ms);
+  fixture.advance(0ms);
   CHECK(next_interval() == 60);
 }
 
 TEST_CASE("a new expiry rule deletes several pages of retained messages at their age") {
-  Lab lab;
-  Client& publisher = lab.join(v311("publisher"));
-  lab.batch([&] {
+  Fixture fixture;
+  Client& publisher = fixture.join(v311("publisher"));
+  fixture.batch([&] {
     for (int i = 0; i < 1'200; ++i) publisher.send(retained(std::to_string(i), "x"));
     publisher.send(retained("kept", "x"));
   });
-  lab.advance(30s);
-  add_expiry_rules(lab);
-  lab.advance(29s);
-  CHECK(lab.state().retained_topics().size() == 1'201);
-  lab.advance(1s);
-  CHECK(lab.state().retained_topics().size() == 1);
+  fixture.advance(30s);
+  add_expiry_rules(fixture);
+  fixture.advance(29s);
+  CHECK(fixture.state().retained_topics().size() == 1'201);
+  fixture.advance(1s);
+  CHECK(fixture.state().retained_topics().size() == 1);
 }
 
 TEST_CASE("an old message is not handed to another member, and its dead letter does not expire") {
   Config config = with_expiry_rules();
   config.mqtt.dead_letter_topic = "dead";
-  Lab lab(config);
-  Client& valve = join_valve(lab, "$share/g/t");
-  lab.join(v311("publisher")).publish("t", "open", 1);
-  Client& other = lab.join(v5("other"));
+  Fixture fixture(config);
+  Client& valve = join_valve(fixture, "$share/g/t");
+  fixture.join(v311("publisher")).publish("t", "open", 1);
+  Client& other = fixture.join(v5("other"));
   other.subscribe("$share/g/t", 1);
   other.subscribe("dead/#");
-  lab.advance(60s);
+  fixture.advance(60s);
   valve.lose();
   CHECK(other.next() == "dead/expired/t open");
   CHECK(other.next().empty());
@@ -133,17 +134,17 @@ TEST_CASE("an old message is not handed to another member, and its dead letter d
 TEST_CASE("only a rule that shortens the life of stored messages is harmful, counted in pages") {
   Config before = quiet();
   before.limits.max_queued_messages = 10'000;
-  Lab lab(before);
-  join_valve(lab).lose();
-  Client& publisher = lab.join(v311("publisher"));
+  Fixture fixture(before);
+  join_valve(fixture).lose();
+  Client& publisher = fixture.join(v311("publisher"));
   for (int page = 0; page < 60; ++page)
-    lab.batch([&] {
+    fixture.batch([&] {
       for (std::uint16_t id = 1; id <= 100; ++id)
         publisher.send(retained(std::to_string(page * 100 + id), "x", 1, id));
     });
   publisher.publish(retained("kept", "x", 1));
   const auto harm = [&](const Config& from, const Config& to) {
-    return ChangeHarm(from, to, std::nullopt).count_all(lab.state());
+    return ChangeHarm(from, to, std::nullopt).count_all(fixture.state());
   };
   const Config strict = with_expiry_rules(before);
   const auto sentences = harm(before, strict);

@@ -1,6 +1,6 @@
 #include "broker/messages/queue_room.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 using namespace tandemq;
 using mqtt::PropertyId;
@@ -16,11 +16,11 @@ Config full_at(std::uint32_t count, QueueFull policy = QueueFull::drop_oldest) {
   return config;
 }
 
-const Outgoing& queue_of_sleeper(Lab& lab) {
-  Client& client = lab.join(v5("s", 100'000));
+const Outgoing& queue_of_sleeper(Fixture& fixture) {
+  Client& client = fixture.join(v5("s", 100'000));
   client.subscribe("t", 1);
   client.lose();
-  return lab.state().find_session("s")->outgoing;
+  return fixture.state().find_session("s")->outgoing;
 }
 
 void fill(Client& publisher, int count, std::uint32_t expiry_s = 0) {
@@ -35,18 +35,18 @@ void fill(Client& publisher, int count, std::uint32_t expiry_s = 0) {
 
 TEST_CASE("expired messages behind one that lives make room before anything else leaves") {
   for (const QueueFull policy : {QueueFull::drop_oldest, QueueFull::reject}) {
-    Lab lab(full_at(4, policy));
-    const Outgoing& queue = queue_of_sleeper(lab);
-    Client& publisher = lab.join(v5("p"));
+    Fixture fixture(full_at(4, policy));
+    const Outgoing& queue = queue_of_sleeper(fixture);
+    Client& publisher = fixture.join(v5("p"));
     publisher.publish("t", "lives", 1);
     fill(publisher, 2, 5);
     publisher.publish("t", "lives, too", 1);
-    lab.advance(6s);
+    fixture.advance(6s);
     CHECK(publisher.publish("t", "new", 1) == ReasonCode::success);
     CHECK(queue.queued_count() == 3);
-    CHECK(lab.drops(DropReason::expired) == 2);
-    CHECK(lab.drops(DropReason::queue_full) == 0);
-    CHECK(lab.join(v5("s", 1'000)).all() ==
+    CHECK(fixture.drops(DropReason::expired) == 2);
+    CHECK(fixture.drops(DropReason::queue_full) == 0);
+    CHECK(fixture.join(v5("s", 1'000)).all() ==
           Lines{"t lives q1 #1", "t lives, too q1 #2", "t new q1 #3"});
   }
 }
@@ -54,15 +54,15 @@ TEST_CASE("expired messages behind one that lives make room before anything else
 TEST_CASE("a long queue is searched for expired messages in pages, and nothing that lives leaves") {
   constexpr int kLiving = 900;
   constexpr int kExpired = 100;
-  Lab lab(full_at(kLiving + kExpired, QueueFull::reject));
-  const Outgoing& queue = queue_of_sleeper(lab);
-  Client& publisher = lab.join(v5("p"));
+  Fixture fixture(full_at(kLiving + kExpired, QueueFull::reject));
+  const Outgoing& queue = queue_of_sleeper(fixture);
+  Client& publisher = fixture.join(v5("p"));
   fill(publisher, kLiving);
   fill(publisher, kExpired, 5);
-  lab.advance(6s);
+  fixture.advance(6s);
   for (int i = 0; i < kExpired; ++i)
     REQUIRE(publisher.publish("t", "new", 1) == ReasonCode::success);
-  CHECK(lab.drops(DropReason::expired) == kExpired);
+  CHECK(fixture.drops(DropReason::expired) == kExpired);
   CHECK(queue.queued_count() == kLiving + kExpired);
   CHECK(publisher.publish("t", "one too many", 1) == ReasonCode::quota_exceeded);
 }
@@ -71,9 +71,9 @@ TEST_CASE("a large message finds room among many small ones, a bounded number at
   constexpr int kSmall = 3'000;
   Config config = full_at(10'000);
   config.limits.max_queued_bytes = 5 * kSmall;  // Each is a topic and some digits.
-  Lab lab(config);
-  const Outgoing& queue = queue_of_sleeper(lab);
-  Client& publisher = lab.join(v5("p"));
+  Fixture fixture(config);
+  const Outgoing& queue = queue_of_sleeper(fixture);
+  Client& publisher = fixture.join(v5("p"));
   fill(publisher, kSmall);
   const std::size_t before = queue.queued_count();
   const std::string large(5 * kSmall - 1, 'x');

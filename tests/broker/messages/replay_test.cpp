@@ -2,7 +2,7 @@
 
 #include "broker/bridging/site.hpp"
 #include "mqtt/via.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 using namespace tandemq;
 
@@ -19,10 +19,10 @@ ReplayedMessage set_aside_for(const std::string& client_id) {
   return replayed;
 }
 
-Result<ReplayTotals> replay_in(Lab& lab, const ReplayedMessage& replayed) {
-  Step step(lab.context(), lab.now, lab.primary().effects());
+Result<ReplayTotals> replay_in(Fixture& fixture, const ReplayedMessage& replayed) {
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   auto totals = replay_messages(step, {replayed});
-  lab.settle();
+  fixture.settle();
   return totals;
 }
 
@@ -43,64 +43,65 @@ TEST_CASE("a replayed message is read back, and a truncated one fails the reader
 }
 
 TEST_CASE("a message that the primary has is not replayed, even if its body is only on disk") {
-  Lab lab;
-  lab.join(v5("c", 60)).disconnect();
+  Fixture fixture;
+  fixture.join(v5("c", 60)).disconnect();
   ReplayedMessage replayed = set_aside_for("c");
-  CHECK(replay_in(lab, replayed)->published == 1);
-  replayed.message = *lab.state().find_session("c")->outgoing[0].message();
-  lab.advance(3s);
-  lab.context().state.keep_bodies_within(0);
-  REQUIRE(lab.state().body(replayed.message.id) == nullptr);
-  CHECK(replay_in(lab, replayed)->reasons.contains("the primary has it already"));
+  CHECK(replay_in(fixture, replayed)->published == 1);
+  replayed.message = *fixture.state().find_session("c")->outgoing[0].message();
+  fixture.advance(3s);
+  fixture.context().state.keep_bodies_within(0);
+  REQUIRE(fixture.state().body(replayed.message.id) == nullptr);
+  CHECK(replay_in(fixture, replayed)->reasons.contains("the primary has it already"));
   replayed.message.payload = "another";
-  CHECK(replay_in(lab, replayed)->published == 1);
+  CHECK(replay_in(fixture, replayed)->published == 1);
 }
 
 TEST_CASE("a message has its first identity for other sites, also after two replays") {
-  Lab lab;
-  lab.join(v5("c", 60)).disconnect();
+  Fixture fixture;
+  fixture.join(v5("c", 60)).disconnect();
   const auto queued = [&](std::size_t index) {
-    return lab.state().find_session("c")->outgoing[index].message();
+    return fixture.state().find_session("c")->outgoing[index].message();
   };
   ReplayedMessage replayed = set_aside_for("c");
-  CHECK(replay_in(lab, replayed)->published == 1);
+  CHECK(replay_in(fixture, replayed)->published == 1);
   replayed.message = *queued(0);
-  CHECK(replay_in(lab, replayed)->reasons.contains("the primary has it already"));
+  CHECK(replay_in(fixture, replayed)->reasons.contains("the primary has it already"));
   replayed.message.id = MessageId{88};
-  CHECK(replay_in(lab, replayed)->published == 1);
-  lab.context().sites.own = "here";
-  CHECK(with_via(lab.context(), queued(1))->forwarded.ends_with(mqtt::first_via(5, 77, "here")));
+  CHECK(replay_in(fixture, replayed)->published == 1);
+  fixture.context().sites.own = "here";
+  CHECK(
+      with_via(fixture.context(), queued(1))->forwarded.ends_with(mqtt::first_via(5, 77, "here")));
 }
 
 TEST_CASE("a replayed message without a persistent session is a drop, and is not stored") {
-  Lab lab;
-  lab.join(v5("clean"));
+  Fixture fixture;
+  fixture.join(v5("clean"));
   for (const char* client_id : {"clean", "gone"})
-    CHECK(replay_in(lab, set_aside_for(client_id))->skipped == 1);
-  CHECK(lab.context().telemetry.drops.total() == 2);
-  CHECK(lab.state().message_count() == 0);
+    CHECK(replay_in(fixture, set_aside_for(client_id))->skipped == 1);
+  CHECK(fixture.context().telemetry.drops.total() == 2);
+  CHECK(fixture.state().message_count() == 0);
 }
 
 TEST_CASE("a missing session is restored with its valid subscriptions, and expires again") {
-  Lab lab;
+  Fixture fixture;
   ReplayedMessage replayed = set_aside_for("c");
   replayed.receivers[0].session = {SessionOpened{SessionId{5}, "c", "anna", 60, Instant{1}, true},
                                    Subscribed{SessionId{5}, "t", 1, 9},
                                    Subscribed{SessionId{5}, "", 1, 0}};
-  CHECK(replay_in(lab, replayed)->sessions == 1);
-  CHECK(replay_in(lab, replayed)->sessions == 0);
-  const Session& session = *lab.state().find_session("c");
+  CHECK(replay_in(fixture, replayed)->sessions == 1);
+  CHECK(replay_in(fixture, replayed)->sessions == 0);
+  const Session& session = *fixture.state().find_session("c");
   CHECK(session.user_name == "anna");
   CHECK(session.filters == std::set<std::string, std::less<>>{"t"});
   CHECK(session.outgoing.size() == 2);
-  lab.advance(61s);
-  CHECK(lab.state().session_count() == 0);
+  fixture.advance(61s);
+  CHECK(fixture.state().session_count() == 0);
 }
 
 TEST_CASE("nothing is replayed while the disk is nearly full") {
-  Lab lab;
-  lab.join(v5("c", 60)).disconnect();
-  lab.context().backpressure.disk_low = true;
-  CHECK_FALSE(replay_in(lab, set_aside_for("c")));
-  CHECK(lab.state().message_count() == 0);
+  Fixture fixture;
+  fixture.join(v5("c", 60)).disconnect();
+  fixture.context().backpressure.disk_low = true;
+  CHECK_FALSE(replay_in(fixture, set_aside_for("c")));
+  CHECK(fixture.state().message_count() == 0);
 }

@@ -1,7 +1,7 @@
 #include "broker/messages/resent_pubrels.hpp"
 
 #include "diagnostics/problem_watch.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <random>
 #include <set>
@@ -11,26 +11,26 @@ namespace {
 
 // A QoS 2 subscriber that detects duplicates by their packet ids.
 struct ExactSubscriber {
-  ExactSubscriber(Lab& broker, std::uint32_t receive_maximum)
-      : lab(broker), window(receive_maximum) {
+  ExactSubscriber(Fixture& broker, std::uint32_t receive_maximum)
+      : fixture(broker), window(receive_maximum) {
     connect();
     client->subscribe("t", 2);
   }
 
   void connect() {
-    client = &lab.join(with(v5("c", 100'000), mqtt::PropertyId::receive_maximum, window));
+    client = &fixture.join(with(v5("c", 100'000), mqtt::PropertyId::receive_maximum, window));
     quota.clear();
   }
   void publish(std::size_t count) {
-    Client& publisher = lab.join(v5("p"));
-    lab.batch([&] {
+    Client& publisher = fixture.join(v5("p"));
+    fixture.batch([&] {
       for (std::uint16_t id = 1; id <= count; ++id)
         publisher.send(message("t", std::to_string(published++), 2, id));
     });
   }
   // Reads the packets that have arrived, and responds if `responds`. Returns their number.
   std::size_t read(bool responds = true) {
-    lab.advance(50ms);
+    fixture.advance(50ms);
     const std::vector<mqtt::Packet> packets = client->drain();
     std::vector<mqtt::Ack> responses;
     for (const mqtt::Packet& packet : packets) {
@@ -46,7 +46,7 @@ struct ExactSubscriber {
     }
     REQUIRE(quota.size() <= window);
     if (!responds) return packets.size();
-    lab.batch([&] {
+    fixture.batch([&] {
       for (const mqtt::Ack& response : responses) {
         if (response.type == mqtt::PacketType::pubcomp) quota.erase(response.packet_id);
         client->send(response);
@@ -61,9 +61,11 @@ struct ExactSubscriber {
     read(false);
     connect();
   }
-  [[nodiscard]] std::size_t open() const { return lab.state().find_session("c")->outgoing.size(); }
+  [[nodiscard]] std::size_t open() const {
+    return fixture.state().find_session("c")->outgoing.size();
+  }
 
-  Lab& lab;
+  Fixture& fixture;
   const std::uint32_t window;
   Client* client = nullptr;
   bool conforms = false;          // Whether a PUBREL with an unknown id gets its PUBCOMP.
@@ -79,14 +81,14 @@ TEST_CASE("QoS 2 arrives once and in order through random cuts, also if PUBRELs 
   for (std::uint32_t seed = 0; seed < 40; ++seed) {
     CAPTURE(seed);
     std::mt19937 random(seed);
-    Lab lab;
-    ExactSubscriber subscriber(lab, 1 + seed % 5);
+    Fixture fixture;
+    ExactSubscriber subscriber(fixture, 1 + seed % 5);
     subscriber.conforms = seed % 2 == 0;
     for (int cut = 0; cut < 12; ++cut) {
       subscriber.publish(random() % 6);
       for (auto reads = random() % 4; reads > 0; --reads) subscriber.read();
       if (random() % 4 != 0) subscriber.read(false);
-      if (random() % 4 == 0) lab.restart();
+      if (random() % 4 == 0) fixture.restart();
       subscriber.connect();
     }
     while (subscriber.read() > 0) continue;
@@ -97,11 +99,11 @@ TEST_CASE("QoS 2 arrives once and in order through random cuts, also if PUBRELs 
 }
 
 TEST_CASE("a late PUBCOMP is awaited without a deadline, and frees no place of another message") {
-  Lab lab;
-  ExactSubscriber subscriber(lab, 1);
+  Fixture fixture;
+  ExactSubscriber subscriber(fixture, 1);
   subscriber.lose_pubcomps();
   subscriber.publish(2);
-  lab.advance(1h);
+  fixture.advance(1h);
   CHECK(subscriber.client->all() == std::vector<std::string>{"PUBREL #1", "t 1 q2 #2"});
   CHECK(subscriber.open() == 3);
   subscriber.client->send(ack(mqtt::PacketType::pubcomp, 1));
@@ -110,8 +112,8 @@ TEST_CASE("a late PUBCOMP is awaited without a deadline, and frees no place of a
 }
 
 TEST_CASE("ignored PUBRELs neither shrink the window nor pile up, however often that happens") {
-  Lab lab;
-  ExactSubscriber subscriber(lab, 100);
+  Fixture fixture;
+  ExactSubscriber subscriber(fixture, 100);
   for (std::size_t round = 1; round <= 23; ++round) {
     subscriber.lose_pubcomps();
     REQUIRE(subscriber.received == subscriber.published);
@@ -120,19 +122,19 @@ TEST_CASE("ignored PUBRELs neither shrink the window nor pile up, however often 
 }
 
 TEST_CASE("ignored PUBRELs are named, and are not taken for a client that hangs") {
-  Lab lab;
-  ExactSubscriber subscriber(lab, 1);
+  Fixture fixture;
+  ExactSubscriber subscriber(fixture, 1);
   subscriber.lose_pubcomps();
   subscriber.publish(20);
   ProblemWatch watch;
-  const Problems& problems = lab.context().telemetry.notes.problems;
-  watch.poll(lab.context(), lab.now);
+  const Problems& problems = fixture.context().telemetry.notes.problems;
+  watch.poll(fixture.context(), fixture.now);
   CHECK_FALSE(problems.is_open(ProblemKind::pubrel_ignored, "c"));
   for (const bool hangs : {false, true}) {
     for (int i = 0; i < 20; ++i) {
       if (!hangs) subscriber.read();
-      lab.advance(5s);
-      watch.poll(lab.context(), lab.now);
+      fixture.advance(5s);
+      watch.poll(fixture.context(), fixture.now);
     }
     CHECK(problems.is_open(ProblemKind::pubrel_ignored, "c"));
     CHECK(problems.is_open(ProblemKind::unacknowledged, "c") == hangs);

@@ -2,7 +2,7 @@
 
 #include "broker/operate.hpp"
 #include "mqtt/identity.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <memory>
 #include <string>
@@ -31,8 +31,8 @@ mqtt::Publish position(std::string_view payload, std::uint16_t packet_id = 0) {
 }
 
 // Connects the sink, and returns the position in its CONNACK, or "none".
-std::string announced(Lab& lab, std::string_view client_id = kId) {
-  Client& sink = lab.join_trusted(identified(client_id));
+std::string announced(Fixture& fixture, std::string_view client_id = kId) {
+  Client& sink = fixture.join_trusted(identified(client_id));
   const std::string* const value = sink.connack.properties.user(mqtt::kPositionProperty);
   const std::string text = value == nullptr ? "none" : *value;
   sink.disconnect();
@@ -43,30 +43,30 @@ std::string announced(Lab& lab, std::string_view client_id = kId) {
 
 TEST_CASE(
     "a sink gets its last position back, also after a restart, until an operator deletes it") {
-  Lab lab;
-  Client& watcher = lab.join(v5("watcher"));
+  Fixture fixture;
+  Client& watcher = fixture.join(v5("watcher"));
   watcher.subscribe("ignored", 1);
   watcher.subscribe("$sink/#", 1);
-  CHECK(announced(lab) == "none");
-  Client& sink = lab.join_trusted(identified());
+  CHECK(announced(fixture) == "none");
+  Client& sink = fixture.join_trusted(identified());
   CHECK(sink.publish(position("0 10")) == ReasonCode::success);
   CHECK(sink.publish(position("10 20")) == ReasonCode::success);
   sink.disconnect();
   CHECK(watcher.all().empty());
-  CHECK(announced(lab) == "10 20");
-  CHECK(announced(lab, "$sink/kafka/orders/1") == "none");
+  CHECK(announced(fixture) == "10 20");
+  CHECK(announced(fixture, "$sink/kafka/orders/1") == "none");
 
-  lab.restart();
-  lab.advance(1s);
-  CHECK(announced(lab) == "10 20");
-  CHECK(lab.state().message_count() == 1);
-  CHECK(lab.context().telemetry.notes.problems.list().empty());
+  fixture.restart();
+  fixture.advance(1s);
+  CHECK(announced(fixture) == "10 20");
+  CHECK(fixture.state().message_count() == 1);
+  CHECK(fixture.context().telemetry.notes.problems.list().empty());
 
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   TopicCursor cursor;
   CHECK(delete_retained(step, "$sink/kafka/orders/+", cursor) == 1);
-  lab.settle();
-  CHECK(announced(lab) == "none");
+  fixture.settle();
+  CHECK(announced(fixture) == "none");
 }
 
 TEST_CASE("no limit on retained messages and no low disk refuses a position") {
@@ -74,102 +74,102 @@ TEST_CASE("no limit on retained messages and no low disk refuses a position") {
   config.mqtt.retain_available = false;
   config.limits.max_retained_bytes = 1;
   config.limits.max_topic_levels = 2;
-  Lab lab(config);
-  Client& sink = lab.join_trusted(identified());
-  lab.primary().broker().set_disk_low(true);
+  Fixture fixture(config);
+  Client& sink = fixture.join_trusted(identified());
+  fixture.primary().broker().set_disk_low(true);
   const std::string longest(mqtt::kPositionSizeMax, '7');
   CHECK(sink.publish(position(longest)) == ReasonCode::success);
   sink.disconnect();
-  CHECK(announced(lab) == longest);
+  CHECK(announced(fixture) == longest);
 }
 
 TEST_CASE("each position makes a record, and is not revealed before the node's level commits it") {
   Config config = quiet();
   config.acks = {{CommitLevel::memory, AckRule::Scope::user, "fast"}};
-  Lab lab(config);
+  Fixture fixture(config);
   mqtt::Connect connect = identified(kId, 0);
   connect.user_name = "fast";
-  Client& sink = lab.join_trusted(std::move(connect));
-  REQUIRE(lab.context().clients.connections.find(sink.id())->ack == CommitLevel::memory);
+  Client& sink = fixture.join_trusted(std::move(connect));
+  REQUIRE(fixture.context().clients.connections.find(sink.id())->ack == CommitLevel::memory);
   CHECK(sink.publish(position("same")) == ReasonCode::success);
-  const std::size_t records = lab.records().size();
-  lab.holds_commits = true;
+  const std::size_t records = fixture.records().size();
+  fixture.holds_commits = true;
   sink.send(position("same", 9));
-  CHECK(lab.records().size() == records + 1);
+  CHECK(fixture.records().size() == records + 1);
   CHECK(sink.all().empty());
-  lab.commit();
+  fixture.commit();
   CHECK(sink.all() == Lines{"PUBACK #9"});
 
   sink.send(position("next", 10));
   sink.lose();
   Origin origin;
   origin.address = "198.51.100.1:5000";
-  Client& again = lab.open(origin);
+  Client& again = fixture.open(origin);
   again.send(identified(kId, 0));
   CHECK(again.all().empty());
-  lab.commit();
+  fixture.commit();
   CHECK(again.all() == Lines{"CONNACK"});
 }
 
 TEST_CASE("an invalid position is refused and reported, and the stored one stays") {
-  Lab lab;
-  Client& sink = lab.join_trusted(identified());
+  Fixture fixture;
+  Client& sink = fixture.join_trusted(identified());
   CHECK(sink.publish(position("1 2")) == ReasonCode::success);
   for (const std::string& payload : {std::string(), std::string(mqtt::kPositionSizeMax + 1, '7'),
                                      std::string("a\0b", 3), std::string("\xC3\xA4")})
     CHECK(sink.publish(position(payload)) == ReasonCode::payload_format_invalid);
-  CHECK(lab.context().telemetry.notes.problems.is_open(ProblemKind::bad_packet, kId));
+  CHECK(fixture.context().telemetry.notes.problems.is_open(ProblemKind::bad_packet, kId));
   sink.disconnect();
-  CHECK(announced(lab) == "1 2");
-  CHECK(lab.join_trusted(identified("$sink/#")).publish(position("1 2")) ==
+  CHECK(announced(fixture) == "1 2");
+  CHECK(fixture.join_trusted(identified("$sink/#")).publish(position("1 2")) ==
         ReasonCode::topic_name_invalid);
-  CHECK(lab.state().retained_topics().size() == 1);
+  CHECK(fixture.state().retained_topics().size() == 1);
 }
 
 TEST_CASE("no client, will or operator writes below $sink/, and only a sink has a position") {
-  Lab lab;
-  Client& device = lab.join(identified("device"));
+  Fixture fixture;
+  Client& device = fixture.join(identified("device"));
   CHECK(device.publish(retained(kId, "1 2", 1)) == ReasonCode::not_authorized);
   CHECK(device.publish(position("1 2")) == ReasonCode::no_matching_subscribers);
-  CHECK(lab.join_trusted(identified("$sink/other")).publish(retained(kId, "1 2", 1)) ==
+  CHECK(fixture.join_trusted(identified("$sink/other")).publish(retained(kId, "1 2", 1)) ==
         ReasonCode::not_authorized);
-  CHECK(lab.connect(with_will(v5("heir"), will(kId, "1 2"))).next() == "CONNACK 0x90");
+  CHECK(fixture.connect(with_will(v5("heir"), will(kId, "1 2"))).next() == "CONNACK 0x90");
   Message forged;
   forged.topic = forged.publisher = kId;
   forged.payload = "1 2";
   forged.retain = true;
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   CHECK_FALSE(publish_message(step, forged).has_value());
-  CHECK(lab.state().retained_topics().size() == 0);
+  CHECK(fixture.state().retained_topics().size() == 0);
 }
 
 TEST_CASE("a stored message below $sink/ that is no position is not announced, and is removed") {
-  Lab lab;
+  Fixture fixture;
   Message forged;
-  forged.id = lab.state().next_message_id();
+  forged.id = fixture.state().next_message_id();
   forged.topic = kId;
   forged.publisher = "device";
   forged.payload = "1 2";
   forged.retain = true;
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   step.apply(MessageStored{std::make_shared<const Message>(forged)});
   step.apply(RetainedSet{forged.id});
-  lab.settle();
-  CHECK(announced(lab) == "none");
-  lab.restart();
-  CHECK(lab.state().retained_topics().size() == 0);
-  CHECK(lab.context().telemetry.notes.problems.is_open(ProblemKind::invalid_data, kId));
+  fixture.settle();
+  CHECK(announced(fixture) == "none");
+  fixture.restart();
+  CHECK(fixture.state().retained_topics().size() == 0);
+  CHECK(fixture.context().telemetry.notes.problems.is_open(ProblemKind::invalid_data, kId));
 }
 
 TEST_CASE("after 0x97 no message of a sink overtakes the refused one, until it sends a position") {
   Config config = quiet();
   config.queue_full.usual = QueueFull::reject;
   config.limits.max_queued_messages = 1;
-  Lab lab(config);
-  Client& away = lab.join(v5("away", 100));
+  Fixture fixture(config);
+  Client& away = fixture.join(v5("away", 100));
   away.subscribe("full", 1);
   away.lose();
-  Client& sink = lab.join_trusted(identified());
+  Client& sink = fixture.join_trusted(identified());
   sink.send(message("full", "1", 2, 1));
   sink.send(message("full", "2", 2, 2));
   sink.send(message("free", "3", 2, 3));
@@ -181,13 +181,13 @@ TEST_CASE("after 0x97 no message of a sink overtakes the refused one, until it s
 }
 
 TEST_CASE("a sink's PUBRELs of unknown packet ids leave no trace in the log or the history") {
-  Lab lab;
-  Client& sink = lab.join_trusted(identified());
-  const std::size_t records = lab.records().size();
-  lab.batch([&] {
+  Fixture fixture;
+  Client& sink = fixture.join_trusted(identified());
+  const std::size_t records = fixture.records().size();
+  fixture.batch([&] {
     for (std::uint16_t id = 1; id <= 60'000; ++id) sink.send(ack(PacketType::pubrel, id));
   });
   CHECK(sink.drain().size() == 60'000);
-  CHECK(lab.records().size() == records);
-  CHECK(lab.context().telemetry.history.last().kind == HistoryKind::opened);
+  CHECK(fixture.records().size() == records);
+  CHECK(fixture.context().telemetry.history.last().kind == HistoryKind::opened);
 }

@@ -1,4 +1,4 @@
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <map>
 #include <random>
@@ -20,18 +20,19 @@ struct StickyFixture {
   static constexpr unsigned kKeys = 24;
 
   explicit StickyFixture(ShareStrategy strategy)
-      : lab(sticky_config(strategy)), by_topic(strategy == ShareStrategy::by_topic) {}
+      : fixture(sticky_config(strategy)), by_topic(strategy == ShareStrategy::by_topic) {}
 
   void join(const std::string& id, std::uint32_t expiry_s = 1'000) {
-    Client& member = lab.join(with(v5(id, expiry_s), mqtt::PropertyId::receive_maximum, 5U));
+    Client& member = fixture.join(with(v5(id, expiry_s), mqtt::PropertyId::receive_maximum, 5U));
     if (!member.connack.session_present) member.subscribe("$share/g/#", 1);
     members[id] = &member;
-    lab.advance(1ms);
+    fixture.advance(1ms);
   }
   void end_member(const std::string& id) {
     members.at(id)->send(with(mqtt::Disconnect{}, mqtt::PropertyId::session_expiry_interval, 0U));
     members.erase(id);
-    while (lab.primary().broker().has_deferred()) lab.batch([&] { lab.primary().tick(lab.now); });
+    while (fixture.primary().broker().has_deferred())
+      fixture.batch([&] { fixture.primary().tick(fixture.now); });
   }
   void publish_round() {
     ++rounds;
@@ -40,10 +41,10 @@ struct StickyFixture {
       const std::string varying = std::to_string(rounds % 3);
       const std::string id = by_topic ? varying : key;
       Client*& publisher = publishers[id];
-      if (publisher == nullptr || publisher->closed()) publisher = &lab.join(v311(id));
+      if (publisher == nullptr || publisher->closed()) publisher = &fixture.join(v311(id));
       publisher->publish(by_topic ? key : varying, std::to_string(rounds * kKeys + i), 1);
     }
-    lab.advance(1ms);
+    fixture.advance(1ms);
   }
   bool work(const std::string& id) {
     const auto packets = members.at(id)->drain();
@@ -55,7 +56,7 @@ struct StickyFixture {
       workers[value % kKeys].insert(id);
       members.at(id)->acknowledge(received);
     }
-    lab.advance(1ms);
+    fixture.advance(1ms);
     return !packets.empty();
   }
   void finish_work() {
@@ -64,7 +65,7 @@ struct StickyFixture {
     for (unsigned i = 0; i < kKeys; ++i) CHECK(done[i] == rounds);
   }
 
-  Lab lab;
+  Fixture fixture;
   bool by_topic;
   unsigned rounds = 0;
   std::map<std::string, Client*> members;
@@ -77,21 +78,21 @@ struct StickyFixture {
 
 TEST_CASE("a sticky group keeps its assignment while its members return after a restart") {
   for (const auto strategy : {ShareStrategy::by_publisher, ShareStrategy::by_topic}) {
-    StickyFixture fixture(strategy);
-    for (const char* id : {"a", "b", "c"}) fixture.join(id);
-    fixture.publish_round();
-    fixture.finish_work();
-    fixture.publish_round();
-    fixture.lab.restart();
+    StickyFixture scenario(strategy);
+    for (const char* id : {"a", "b", "c"}) scenario.join(id);
+    scenario.publish_round();
+    scenario.finish_work();
+    scenario.publish_round();
+    scenario.fixture.restart();
     for (const char* id : {"c", "b", "a"}) {
-      fixture.join(id);
-      fixture.lab.advance(2s);
-      fixture.publish_round();
-      while (fixture.work(id)) continue;
+      scenario.join(id);
+      scenario.fixture.advance(2s);
+      scenario.publish_round();
+      while (scenario.work(id)) continue;
     }
-    fixture.finish_work();
+    scenario.finish_work();
     std::set<std::string> used;
-    for (const auto& key : fixture.workers) {
+    for (const auto& key : scenario.workers) {
       CHECK(key.second.size() == 1);
       used.insert(*key.second.begin());
     }
@@ -103,34 +104,34 @@ TEST_CASE("a sticky group keeps the order while members come and go at random") 
   for (unsigned seed = 0; seed < 12; ++seed) {
     CAPTURE(seed);
     std::mt19937 generator(seed);
-    StickyFixture fixture(seed % 2 == 0 ? ShareStrategy::by_publisher : ShareStrategy::by_topic);
+    StickyFixture scenario(seed % 2 == 0 ? ShareStrategy::by_publisher : ShareStrategy::by_topic);
     for (int i = 0; i < 100; ++i) {
       const std::string id = "member" + std::to_string(generator() % 4);
       const auto action = generator() % 10;
-      if (!fixture.members.contains(id)) {
-        fixture.join(id, seed % 3 == 0 ? 0U : 1'000U);
-      } else if (action == 0 && fixture.members.size() > 1) {
-        fixture.end_member(id);
+      if (!scenario.members.contains(id)) {
+        scenario.join(id, seed % 3 == 0 ? 0U : 1'000U);
+      } else if (action == 0 && scenario.members.size() > 1) {
+        scenario.end_member(id);
       } else if (action == 1) {
-        fixture.publish_round();
+        scenario.publish_round();
       } else {
-        fixture.work(id);
+        scenario.work(id);
       }
     }
-    fixture.finish_work();
+    scenario.finish_work();
   }
 }
 
 TEST_CASE("no new message overtakes a sticky backlog that moves in pages") {
-  StickyFixture fixture(ShareStrategy::by_publisher);
-  fixture.join("leaver");
-  for (int i = 0; i < 25; ++i) fixture.publish_round();
-  for (const char* id : {"a", "b"}) fixture.join(id);
-  fixture.end_member("leaver");
-  fixture.publish_round();
-  fixture.finish_work();
+  StickyFixture scenario(ShareStrategy::by_publisher);
+  scenario.join("leaver");
+  for (int i = 0; i < 25; ++i) scenario.publish_round();
+  for (const char* id : {"a", "b"}) scenario.join(id);
+  scenario.end_member("leaver");
+  scenario.publish_round();
+  scenario.finish_work();
   // Without a backlog, the successor shares the publishers with the other member.
-  fixture.publish_round();
-  CHECK(fixture.work("a"));
-  CHECK(fixture.work("b"));
+  scenario.publish_round();
+  CHECK(scenario.work("a"));
+  CHECK(scenario.work("b"));
 }

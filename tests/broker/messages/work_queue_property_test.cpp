@@ -1,7 +1,7 @@
 // Random scripts of workers in two shared groups. After every action, no worker may have a free
 // window while another member holds an unsent job that it may receive.
 #include "store/bodies.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <algorithm>
 #include <array>
@@ -39,8 +39,8 @@ struct GroupWorker {
 class WorkScript {
  public:
   explicit WorkScript(std::uint32_t seed)
-      : random_(seed), members_leave_(seed % 3 != 0), lab_(config(seed), policy()) {
-    publisher_ = &lab_.join(v5("publisher"));
+      : random_(seed), members_leave_(seed % 3 != 0), fixture_(config(seed), policy()) {
+    publisher_ = &fixture_.join(v5("publisher"));
     for (std::size_t i = 0; i < workers_.size(); ++i) workers_[i].name = "w" + std::to_string(i);
   }
 
@@ -55,9 +55,9 @@ class WorkScript {
       if (worker.client == nullptr) connect(worker);
       settle();
     }
-    while (lab_.state().inflight_count() > 0)
+    while (fixture_.state().inflight_count() > 0)
       for (GroupWorker& worker : workers_) acknowledge(worker);
-    CHECK(lab_.state().queued_count() == 0);
+    CHECK(fixture_.state().queued_count() == 0);
     CHECK(owed_.size() <= excused_ + lost_count());
   }
 
@@ -82,7 +82,7 @@ class WorkScript {
     const std::size_t choice = below(100);
     if (choice < 40) return publish_job();
     if (choice < 45) return void(publisher_->publish("own/" + worker.name, "0", 1));
-    if (choice < 49) return lab_.advance(2s);
+    if (choice < 49) return fixture_.advance(2s);
     if (choice < 50 && members_leave_) return restart();
     if (worker.client == nullptr) return connect(worker);
     if (choice < 58) return subscribe(worker, below(kGroupFilters.size()));
@@ -97,7 +97,7 @@ class WorkScript {
   }
 
   void publish_job() {
-    lab_.advance(1ms);
+    fixture_.advance(1ms);
     settle();
     std::string payload = std::to_string(++last_job_);
     if (below(6) == 0) payload.resize(kLargeJobBytes, ' ');
@@ -119,7 +119,7 @@ class WorkScript {
     auto packet = with(v5(worker.name, worker.persistent ? 100'000 : 0),
                        PropertyId::receive_maximum, worker.window);
     if (worker.refuses_large) packet.properties.add(PropertyId::maximum_packet_size, 150U);
-    worker.client = &lab_.join(std::move(packet));
+    worker.client = &fixture_.join(std::move(packet));
     if (worker.client->connack.session_present) return;
     worker.client->subscribe("own/" + worker.name, 1);
     subscribe(worker, 0);
@@ -144,8 +144,8 @@ class WorkScript {
       if (worker.client != nullptr && !worker.persistent) excused_ += queue_of(worker).size();
       forget_connection(worker);
     }
-    lab_.restart();
-    publisher_ = &lab_.join(v5("publisher"));
+    fixture_.restart();
+    publisher_ = &fixture_.join(v5("publisher"));
   }
 
   // A hand-over appends old jobs to new ones, so the order is checked only if no member leaves.
@@ -166,7 +166,7 @@ class WorkScript {
   }
 
   void settle() {
-    lab_.advance(0ms);
+    fixture_.advance(0ms);
     for (GroupWorker& worker : workers_)
       if (worker.client != nullptr)
         for (const mqtt::Packet& packet : worker.client->drain()) receive(worker, packet);
@@ -200,23 +200,23 @@ class WorkScript {
   }
 
   const Outgoing& queue_of(const GroupWorker& worker) const {
-    return lab_.state().find_session(worker.name)->outgoing;
+    return fixture_.state().find_session(worker.name)->outgoing;
   }
 
   // Returns the oldest unsent job in the queues of the other members that the worker may take.
   std::optional<int> oldest_job_for(const GroupWorker& worker, std::size_t group) const {
-    const auto share = lab_.state().subscriptions().shared_key(kGroupFilters[group]);
+    const auto share = fixture_.state().subscriptions().shared_key(kGroupFilters[group]);
     std::optional<int> oldest;
     for (const GroupWorker& holder : workers_) {
       if (&holder == &worker || !holder.granted.contains(group)) continue;
       const Outgoing& queue = queue_of(holder);
       for (std::size_t i = queue.inflight_count(); i < queue.size(); ++i) {
         const Delivery delivery = queue[i];
-        if (delivery.share != share || delivery.expired_at(lab_.now)) continue;
+        if (delivery.share != share || delivery.expired_at(fixture_.now)) continue;
         if (worker.granted.at(group) == 0 && delivery.qos != QoS::at_most_once) continue;
-        const MessageRef job = delivery.on_disk()
-                                   ? read_bodies(lab_.store(), {delivery.message_id()}).bodies.at(0)
-                                   : delivery.message();
+        const MessageRef job =
+            delivery.on_disk() ? read_bodies(fixture_.store(), {delivery.message_id()}).bodies.at(0)
+                               : delivery.message();
         const int number = std::stoi(job->payload);
         if (may_receive(worker, job->topic, job->payload))
           oldest = std::min(oldest.value_or(number), number);
@@ -234,13 +234,14 @@ class WorkScript {
   }
 
   std::uint64_t lost_count() {
-    return lab_.drops(DropReason::session_ended) + lab_.drops(DropReason::packet_too_large) +
-           lab_.drops(DropReason::not_authorized);
+    return fixture_.drops(DropReason::session_ended) +
+           fixture_.drops(DropReason::packet_too_large) +
+           fixture_.drops(DropReason::not_authorized);
   }
 
   std::mt19937 random_;
   const bool members_leave_;
-  Lab lab_;
+  Fixture fixture_;
   Client* publisher_ = nullptr;
   std::array<GroupWorker, 5> workers_;
   int last_job_ = 0;

@@ -10,8 +10,8 @@ namespace {
 const std::string kNodeCertificate = "$sparkplug/certificates/spBv1.0/g/NBIRTH/n";
 const std::string kDeviceCertificate = "$sparkplug/certificates/spBv1.0/g/DBIRTH/n/d";
 
-Client& reader(Lab& lab, const std::string& filter = "$sparkplug/certificates/#") {
-  Client& client = lab.join(v311("reader"));
+Client& reader(Fixture& fixture, const std::string& filter = "$sparkplug/certificates/#") {
+  Client& client = fixture.join(v311("reader"));
   client.subscribe(filter);
   return client;
 }
@@ -19,11 +19,11 @@ Client& reader(Lab& lab, const std::string& filter = "$sparkplug/certificates/#"
 }  // namespace
 
 TEST_CASE("conformance-mqtt-aware-basic: QoS 0, QoS 1, wills and retained messages work") {
-  Lab lab;
-  Client& host = lab.join(host_connect());
+  Fixture fixture;
+  Client& host = fixture.join(host_connect());
   host.subscribe("spBv1.0/g/#", 1);
   CHECK(host.publish(retained(kState, kOnline, 1)) != mqtt::ReasonCode::not_authorized);
-  Client& node = join_node(lab, "n", 1);
+  Client& node = join_node(fixture, "n", 1);
   node.subscribe(kState, 1);
   CHECK(node.next_acknowledged() == kState + " " + kOnline + " q1 #1 retain");
   node.publish(topic_of("NBIRTH", "n"), birth(1));
@@ -32,52 +32,52 @@ TEST_CASE("conformance-mqtt-aware-basic: QoS 0, QoS 1, wills and retained messag
 }
 
 TEST_CASE("conformance-mqtt-aware-store: the latest births outlast a death and a restart") {
-  Lab lab;
-  born_node(lab, "n", 1).lose();
-  Client& node = born_node(lab, "n", 2);
+  Fixture fixture;
+  born_node(fixture, "n", 1).lose();
+  Client& node = born_node(fixture, "n", 2);
   node.publish(topic_of("DBIRTH", "n/d"), data(1));
   node.publish(topic_of("DBIRTH", "n/d"), data(2));
   node.publish(topic_of("DDATA", "n/d"), data(3));
   node.lose();
-  lab.restart();
-  CHECK(payloads_at(reader(lab), kNodeCertificate) == Lines{birth(2)});
-  CHECK(payloads_at(reader(lab), kDeviceCertificate) == Lines{data(2)});
-  CHECK(lab.state().retained_topics().size() == 2);
+  fixture.restart();
+  CHECK(payloads_at(reader(fixture), kNodeCertificate) == Lines{birth(2)});
+  CHECK(payloads_at(reader(fixture), kDeviceCertificate) == Lines{data(2)});
+  CHECK(fixture.state().retained_topics().size() == 2);
 }
 
 TEST_CASE("conformance-mqtt-aware-nbirth-mqtt-topic: an NBIRTH is offered under $sparkplug") {
-  Lab lab;
-  Client& live = reader(lab);
-  born_node(lab, "n", 1);
+  Fixture fixture;
+  Client& live = reader(fixture);
+  born_node(fixture, "n", 1);
   CHECK(payloads_at(live, kNodeCertificate) == Lines{birth(1)});
 }
 
 TEST_CASE("conformance-mqtt-aware-nbirth-mqtt-retain: its certificate is retained") {
-  Lab lab;
-  born_node(lab, "n", 1);
-  CHECK(reader(lab, kNodeCertificate).take<mqtt::Publish>().retain);
-  CHECK(reader(lab, "spBv1.0/#").next().empty());
+  Fixture fixture;
+  born_node(fixture, "n", 1);
+  CHECK(reader(fixture, kNodeCertificate).take<mqtt::Publish>().retain);
+  CHECK(reader(fixture, "spBv1.0/#").next().empty());
 }
 
 TEST_CASE("conformance-mqtt-aware-dbirth-mqtt-topic: a DBIRTH is offered under $sparkplug") {
-  Lab lab;
-  Client& live = reader(lab);
-  born_node(lab, "n", 1).publish(topic_of("DBIRTH", "n/d"), data(1));
+  Fixture fixture;
+  Client& live = reader(fixture);
+  born_node(fixture, "n", 1).publish(topic_of("DBIRTH", "n/d"), data(1));
   CHECK(payloads_at(live, kDeviceCertificate) == Lines{data(1)});
 }
 
 TEST_CASE("conformance-mqtt-aware-dbirth-mqtt-retain: its certificate is retained") {
-  Lab lab;
-  born_node(lab, "n", 1).publish(topic_of("DBIRTH", "n/d"), data(1));
-  CHECK(reader(lab, kDeviceCertificate).take<mqtt::Publish>().retain);
+  Fixture fixture;
+  born_node(fixture, "n", 1).publish(topic_of("DBIRTH", "n/d"), data(1));
+  CHECK(reader(fixture, kDeviceCertificate).take<mqtt::Publish>().retain);
 }
 
 TEST_CASE("conformance-mqtt-aware-ndeath-timestamp: an NDEATH is delivered unchanged") {
-  Lab lab;
-  Client& host = join_host(lab);
+  Fixture fixture;
+  Client& host = join_host(fixture);
   const std::string stamped = "\x08\x05" + death(1);
-  Client& node = lab.join(with_will(v5("n"), will(topic_of("NDEATH", "n"), stamped)));
-  lab.advance(5s);
+  Client& node = fixture.join(with_will(v5("n"), will(topic_of("NDEATH", "n"), stamped)));
+  fixture.advance(5s);
   node.lose();
   CHECK(payloads_at(host, topic_of("NDEATH", "n")) == Lines{stamped});
 }
@@ -85,38 +85,38 @@ TEST_CASE("conformance-mqtt-aware-ndeath-timestamp: an NDEATH is delivered uncha
 TEST_CASE("only the broker writes certificates, and they can be switched off") {
   Config config = quiet();
   config.mqtt.sparkplug_certificates = false;
-  Lab lab(config);
-  Client& node = born_node(lab, "n", 1);
+  Fixture fixture(config);
+  Client& node = born_node(fixture, "n", 1);
   CHECK(node.publish(retained(kNodeCertificate, "forged", 1)) != mqtt::ReasonCode::success);
-  CHECK(lab.state().retained_topics().size() == 0);
+  CHECK(fixture.state().retained_topics().size() == 0);
 }
 
 TEST_CASE("a certificate needs the right to read its birth") {
-  Lab lab(quiet(), with_rules("topic write spBv1.0/#\ntopic read $sparkplug/#\n"
-                              "topic read spBv1.0/g/+/n\n"));
-  Client& live = lab.join(v5("live"));
+  Fixture fixture(quiet(), with_rules("topic write spBv1.0/#\ntopic read $sparkplug/#\n"
+                                      "topic read spBv1.0/g/+/n\n"));
+  Client& live = fixture.join(v5("live"));
   live.subscribe("$sparkplug/#");
-  born_node(lab, "n", 1);
-  born_node(lab, "secret", 1);
+  born_node(fixture, "n", 1);
+  born_node(fixture, "secret", 1);
   CHECK(topics_at(live) == Lines{kNodeCertificate});
-  CHECK(topics_at(reader(lab)) == Lines{kNodeCertificate});
+  CHECK(topics_at(reader(fixture)) == Lines{kNodeCertificate});
 }
 
 TEST_CASE("a birth is delivered although the limit of retained messages refuses its certificate") {
   Config config = quiet();
   config.limits.max_retained_messages = 1;
-  Lab lab(config);
-  Client& host = join_host(lab);
-  born_node(lab, "n", 1);
+  Fixture fixture(config);
+  Client& host = join_host(fixture);
+  born_node(fixture, "n", 1);
   CHECK(topics_at(host) == Lines{topic_of("NBIRTH", "n")});
-  CHECK(lab.drops(DropReason::refused) == 1);
+  CHECK(fixture.drops(DropReason::refused) == 1);
 }
 
 TEST_CASE("a busy node gets no route for its births") {
-  Lab lab;
-  join_host(lab);
-  Client& node = join_node(lab, "n", 1);
+  Fixture fixture;
+  join_host(fixture);
+  Client& node = join_node(fixture, "n", 1);
   for (int i = 0; i < 300; ++i) node.publish(topic_of("NBIRTH", "n"), birth(i % 100));
   CHECK(node.routes.empty());
-  CHECK(payloads_at(reader(lab), kNodeCertificate) == Lines{birth(99)});
+  CHECK(payloads_at(reader(fixture), kNodeCertificate) == Lines{birth(99)});
 }

@@ -1,7 +1,7 @@
 #include "broker/telemetry/audit.hpp"
 
 #include "broker/messages/route.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <memory>
 #include <string>
@@ -30,8 +30,8 @@ Policy with_rules(const std::string& text) {
 // Keeps what is told, as "event client topic line reason".
 class Trail {
  public:
-  explicit Trail(Lab& lab) {
-    lab.context().telemetry.audit.listen([this](AuditEvent&& event) { take(event); }, true);
+  explicit Trail(Fixture& fixture) {
+    fixture.context().telemetry.audit.listen([this](AuditEvent&& event) { take(event); }, true);
   }
   std::vector<std::string> take_all() { return std::exchange(lines_, {}); }
 
@@ -82,28 +82,28 @@ TEST_CASE("denied deliveries to a client are told once a minute, with their numb
 }
 
 TEST_CASE("coming, going and being refused are told, each once") {
-  Lab lab;
-  Trail trail(lab);
-  lab.join(v5("a")).disconnect();
+  Fixture fixture;
+  Trail trail(fixture);
+  fixture.join(v5("a")).disconnect();
   CHECK(trail.take_all() == Lines{"connected a", "disconnected a reason 0"});
-  lab.join(v5("b")).lose();
+  fixture.join(v5("b")).lose();
   CHECK(trail.take_all() == Lines{"connected b", "disconnected b"});
-  lab.join(v5("c"));
-  lab.join(v5("c"));
+  fixture.join(v5("c"));
+  fixture.join(v5("c"));
   CHECK(trail.take_all() == Lines{"connected c", "disconnected c reason 142", "connected c"});
-  Lab closed(quiet(), {Anonymous::nowhere, {}, {}});
+  Fixture closed(quiet(), {Anonymous::nowhere, {}, {}});
   Trail refusals(closed);
   closed.connect(v5("d"));
   CHECK(refusals.take_all() == Lines{"login_refused d reason 135"});
 }
 
 TEST_CASE("a denied PUBLISH, SUBSCRIBE, delivery and will are told with topic and rule") {
-  Lab lab(quiet(), with_rules("topic read open/#\n"
-                              "topic write in\n"
-                              "topic write open/#\n"
-                              "topic deny open/secret\n"));
-  Client& client = lab.join(v5("c"));
-  Trail trail(lab);
+  Fixture fixture(quiet(), with_rules("topic read open/#\n"
+                                      "topic write in\n"
+                                      "topic write open/#\n"
+                                      "topic deny open/secret\n"));
+  Client& client = fixture.join(v5("c"));
+  Trail trail(fixture);
   client.publish("other", "x", 1);
   CHECK(trail.take_all() == Lines{"publish_denied c other"});
   client.subscribe("in");
@@ -112,29 +112,29 @@ TEST_CASE("a denied PUBLISH, SUBSCRIBE, delivery and will are told with topic an
   mqtt::Connect leaves = v5("w");
   leaves.will = std::make_unique<mqtt::Will>();
   leaves.will->topic = "open/secret";
-  lab.join(std::move(leaves)).lose();
+  fixture.join(std::move(leaves)).lose();
   CHECK(trail.take_all() ==
         Lines{"connected w", "disconnected w", "publish_denied w open/secret line 4"});
 }
 
 TEST_CASE("a fan-out that is denied is one line for each client") {
-  Lab lab(quiet(), with_rules("pattern read #\n"
-                              "pattern deny secret\n"
-                              "user writer\n"
-                              "topic write #\n"));
-  Client& one = lab.join(v5("one"));
-  Client& two = lab.join(v5("two"));
+  Fixture fixture(quiet(), with_rules("pattern read #\n"
+                                      "pattern deny secret\n"
+                                      "user writer\n"
+                                      "topic write #\n"));
+  Client& one = fixture.join(v5("one"));
+  Client& two = fixture.join(v5("two"));
   one.subscribe("#");
   two.subscribe("#");
-  Trail trail(lab);
+  Trail trail(fixture);
   Message message;
   message.topic = "secret";
   for (int i = 0; i < 5; ++i) {
-    Step step(lab.context(), lab.now, lab.primary().effects());
+    Step step(fixture.context(), fixture.now, fixture.primary().effects());
     Publication publication;
     publication.message = std::make_shared<Message>(message);
     route(step, publication);
-    lab.settle();
+    fixture.settle();
   }
   CHECK(trail.take_all() == Lines{"receive_denied one secret line 2 count 1",
                                   "receive_denied two secret line 2 count 1"});

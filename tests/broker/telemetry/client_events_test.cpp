@@ -11,13 +11,14 @@
 using namespace tandemq;
 
 TEST_CASE("each connection begins and ends once in the timeline, with its reason") {
-  Lab lab;
-  lab.join(v5("c", 100)).disconnect();
-  lab.join(v5("d")).lose();
-  lab.join(v5("d"));
-  lab.join(v5("d"));
+  Fixture fixture;
+  fixture.join(v5("c", 100)).disconnect();
+  fixture.join(v5("d")).lose();
+  fixture.join(v5("d"));
+  fixture.join(v5("d"));
   std::string codes;
-  for (const auto& entry : recorded(lab, timeline::Kind::connected, timeline::Kind::disconnected)) {
+  for (const auto& entry :
+       recorded(fixture, timeline::Kind::connected, timeline::Kind::disconnected)) {
     codes += entry.code + " ";
     CHECK(visit_details(entry).value().ends_session == (entry.subject == "d"));
   }
@@ -25,44 +26,44 @@ TEST_CASE("each connection begins and ends once in the timeline, with its reason
 }
 
 TEST_CASE("a refused CONNECT is one entry of the timeline, and no disconnect") {
-  Lab lab(quiet(), {Anonymous::nowhere, {}, {}});
-  lab.connect(v5("press-7"));
-  const auto entries = recorded(lab, timeline::Kind::refused, timeline::Kind::disconnected);
+  Fixture fixture(quiet(), {Anonymous::nowhere, {}, {}});
+  fixture.connect(v5("press-7"));
+  const auto entries = recorded(fixture, timeline::Kind::refused, timeline::Kind::disconnected);
   REQUIRE(entries.size() == 1);
   CHECK(entries[0].subject == "press-7");
   CHECK(entries[0].code == "not_authorized");
 }
 
 TEST_CASE("a trace shows every refused PUBLISH, and the timeline counts it") {
-  Lab lab;
+  Fixture fixture;
   std::string seen;
-  lab.context().telemetry.trace.start(Trace::Subject::client, "c",
-                                      [&seen](const TraceEvent& event) { seen += event.text; });
-  Client& client = lab.join(v5("c"));
+  fixture.context().telemetry.trace.start(Trace::Subject::client, "c",
+                                          [&seen](const TraceEvent& event) { seen += event.text; });
+  Client& client = fixture.join(v5("c"));
   for (const char* topic : {"$SYS/broker/uptime", "a/#"}) {
     seen.clear();
     client.publish(topic, "x", 1);
     CHECK(seen.starts_with("PUBLISH "));
     CHECK(seen.find("dropped 1 message") != std::string::npos);
-    CHECK(recorded(lab, timeline::Kind::dropped).back().topic == topic);
+    CHECK(recorded(fixture, timeline::Kind::dropped).back().topic == topic);
   }
 }
 
 TEST_CASE("only a connection that did not survive a hang ends at the start of the hang") {
   Roster roster;
-  Lab lab;
-  lab.context().telemetry.notes.roster = &roster;
-  Client& early = lab.join(v5("early"));
-  Client& stale = lab.join(v5("stale"));
-  const Instant served_at = lab.now + 1s;
+  Fixture fixture;
+  fixture.context().telemetry.notes.roster = &roster;
+  Client& early = fixture.join(v5("early"));
+  Client& stale = fixture.join(v5("stale"));
+  const Instant served_at = fixture.now + 1s;
   roster.note_served(served_at);
   roster.hold_from(served_at + 2s);
-  lab.advance(2s);
+  fixture.advance(2s);
   early.lose();
-  lab.advance(2s);
+  fixture.advance(2s);
   stale.lose();
-  lab.join(v5("fresh")).lose();
-  const auto entries = recorded(lab, timeline::Kind::disconnected);
+  fixture.join(v5("fresh")).lose();
+  const auto entries = recorded(fixture, timeline::Kind::disconnected);
   REQUIRE(entries.size() == 3);
   for (const auto& entry : entries) {
     const int delay_ms = entry.subject == "stale" ? 0 : entry.subject == "early" ? 1'000 : 3'000;

@@ -1,7 +1,7 @@
 #include "broker/telemetry/problem_notes.hpp"
 
 #include "config/listeners/listener_url.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <utility>
 
@@ -15,15 +15,15 @@ Origin from(const std::string& address, const std::string& listener = "mqtt://0.
   return origin;
 }
 
-Client& join_from(Lab& lab, const std::string& address, mqtt::Connect packet) {
-  Client& client = lab.open(from(address));
+Client& join_from(Fixture& fixture, const std::string& address, mqtt::Connect packet) {
+  Client& client = fixture.open(from(address));
   client.send(std::move(packet));
   return client;
 }
 
 // The one problem that there is; its text.
-std::string only_problem(Lab& lab, std::string_view who) {
-  const auto all = lab.context().telemetry.notes.problems.list();
+std::string only_problem(Fixture& fixture, std::string_view who) {
+  const auto all = fixture.context().telemetry.notes.problems.list();
   if (all.size() != 1) return std::to_string(all.size()) + " problems";
   CHECK(all[0].subject == who);
   return finding_of(all[0]);
@@ -32,46 +32,46 @@ std::string only_problem(Lab& lab, std::string_view who) {
 }  // namespace
 
 TEST_CASE("two devices with one client id are a problem, one that moves is none") {
-  Lab lab;
-  join_from(lab, "192.0.2.7:1", v5("press-7"));
-  join_from(lab, "192.0.2.9:1", v5("press-7"));
-  CHECK(lab.context().telemetry.notes.problems.list().empty());
-  join_from(lab, "192.0.2.7:2", v5("press-7"));
-  join_from(lab, "192.0.2.9:2", v5("press-7"));
-  CHECK(only_problem(lab, "press-7") ==
+  Fixture fixture;
+  join_from(fixture, "192.0.2.7:1", v5("press-7"));
+  join_from(fixture, "192.0.2.9:1", v5("press-7"));
+  CHECK(fixture.context().telemetry.notes.problems.list().empty());
+  join_from(fixture, "192.0.2.7:2", v5("press-7"));
+  join_from(fixture, "192.0.2.9:2", v5("press-7"));
+  CHECK(only_problem(fixture, "press-7") ==
         "Two devices use this client id: 192.0.2.9 and 192.0.2.7. Each disconnects the other one.");
 }
 
 TEST_CASE("a client that comes back before its old connection was missed is no second device") {
-  Lab lab;
+  Fixture fixture;
   for (int i = 1; i <= 3; ++i) {
-    join_from(lab, "192.0.2.7:" + std::to_string(i), v5("press-7"));
-    lab.advance(60s);
+    join_from(fixture, "192.0.2.7:" + std::to_string(i), v5("press-7"));
+    fixture.advance(60s);
   }
-  CHECK(only_problem(lab, "press-7").starts_with("Reconnects from 192.0.2.7 while its old"));
+  CHECK(only_problem(fixture, "press-7").starts_with("Reconnects from 192.0.2.7 while its old"));
 }
 
 TEST_CASE("silence is reported with what was promised") {
-  Lab lab;
+  Fixture fixture;
   mqtt::Connect packet = v5("press-7");
   packet.keep_alive_s = 4;
-  join_from(lab, "192.0.2.7:1", std::move(packet));
-  lab.advance(7s);
+  join_from(fixture, "192.0.2.7:1", std::move(packet));
+  fixture.advance(7s);
   CHECK(
-      only_problem(lab, "press-7") ==
+      only_problem(fixture, "press-7") ==
       "Was disconnected: it must send something every 4 s (Keep Alive) and was silent for 6 s; it "
       "has no will, so no other client was notified.");
 }
 
 TEST_CASE("a client whose will is published needs no hint about it") {
-  Lab lab;
+  Fixture fixture;
   mqtt::Connect packet = v5("press-7");
   packet.keep_alive_s = 4;
   packet.will = std::make_unique<mqtt::Will>();
   packet.will->topic = "state/press-7";
-  join_from(lab, "192.0.2.7:1", std::move(packet));
-  lab.advance(7s);
-  CHECK(only_problem(lab, "press-7").ends_with("was silent for 6 s."));
+  join_from(fixture, "192.0.2.7:1", std::move(packet));
+  fixture.advance(7s);
+  CHECK(only_problem(fixture, "press-7").ends_with("was silent for 6 s."));
 }
 
 TEST_CASE("a client that speaks TLS on a plain port is sent to the right one") {
@@ -80,39 +80,40 @@ TEST_CASE("a client that speaks TLS on a plain port is sent to the right one") {
   ListenerConfig tls = *parse_listener_url("mqtt://0.0.0.0:8883");
   tls.tls.emplace();
   config.listeners.push_back(tls);
-  Lab lab(config);
-  const Client& client = lab.open(from("192.0.2.7:1"));
-  lab.step(Malformed{client.id(), {}, WireProtocol::tls});
-  CHECK(only_problem(lab, "192.0.2.7") == "Speaks TLS on port 1883, which does not use TLS.");
-  CHECK(remedy_of(lab.context().telemetry.notes.problems.list()[0]) ==
+  Fixture fixture(config);
+  const Client& client = fixture.open(from("192.0.2.7:1"));
+  fixture.step(Malformed{client.id(), {}, WireProtocol::tls});
+  CHECK(only_problem(fixture, "192.0.2.7") == "Speaks TLS on port 1883, which does not use TLS.");
+  CHECK(remedy_of(fixture.context().telemetry.notes.problems.list()[0]) ==
         "Turn off TLS on the device, or set it to port 8883.");
   CHECK(client.closed());
 }
 
 TEST_CASE("a handshake that failed is reported for its address") {
-  Lab lab;
+  Fixture fixture;
   const auto fail = [&](HandshakeFailed::Kind why) {
-    lab.step(HandshakeFailed{{}, why, "192.0.2.7:1", "mqtts://0.0.0.0:8883?cert=a", "unknown ca"});
+    fixture.step(
+        HandshakeFailed{{}, why, "192.0.2.7:1", "mqtts://0.0.0.0:8883?cert=a", "unknown ca"});
   };
   fail(HandshakeFailed::Kind::server_certificate);
-  CHECK(only_problem(lab, "192.0.2.7") ==
+  CHECK(only_problem(fixture, "192.0.2.7") ==
         "Does not accept the certificate of port 8883 (unknown ca).");
   fail(HandshakeFailed::Kind::no_tls);
-  CHECK(lab.context().telemetry.notes.problems.list().size() == 2);
+  CHECK(fixture.context().telemetry.notes.problems.list().size() == 2);
 }
 
 TEST_CASE("a listener on which most handshakes fail is one problem, until most succeed") {
-  Lab lab;
+  Fixture fixture;
   const std::string listener = "mqtts://0.0.0.0:8883?cert=a";
-  Problems& problems = lab.context().telemetry.notes.problems;
+  Problems& problems = fixture.context().telemetry.notes.problems;
   const auto fail = [&](int host, const std::string& url) {
-    lab.step(HandshakeFailed{{},
-                             HandshakeFailed::Kind::server_certificate,
-                             "192.0.2." + std::to_string(host) + ":1",
-                             url,
-                             "unknown ca"});
+    fixture.step(HandshakeFailed{{},
+                                 HandshakeFailed::Kind::server_certificate,
+                                 "192.0.2." + std::to_string(host) + ":1",
+                                 url,
+                                 "unknown ca"});
   };
-  lab.advance(1s);
+  fixture.advance(1s);
   for (int host = 1; host <= 12; ++host) fail(host, listener);
   fail(99, "mqtts://0.0.0.0:8884");
   const auto shown = first_of_each_kind(problems.list());
@@ -126,7 +127,7 @@ TEST_CASE("a listener on which most handshakes fail is one problem, until most s
   CHECK(problems.list().size() == 14);
   CHECK(problems.poll(shown[0].last).size() == 2);
   const auto is_open_after_successes = [&](const std::string& url) {
-    for (int i = 0; i < 22; ++i) lab.open(from("192.0.2.7:1", url));
+    for (int i = 0; i < 22; ++i) fixture.open(from("192.0.2.7:1", url));
     problems.poll(shown[0].last);
     return problems.is_open(ProblemKind::handshakes_fail, "port 8883");
   };
@@ -135,31 +136,31 @@ TEST_CASE("a listener on which most handshakes fail is one problem, until most s
 }
 
 TEST_CASE("a program that publishes what it receives is a loop, one that measures is none") {
-  Lab lab;
+  Fixture fixture;
   const auto run = [&](const std::string& client_id, bool same) {
-    Client& client = join_from(lab, "192.0.2.7:1", v5(client_id));
+    Client& client = join_from(fixture, "192.0.2.7:1", v5(client_id));
     client.drain();
     client.subscribe("line/#");
     for (int i = 0; i < 300; ++i) {
       client.publish("line/echo", same ? "on" : std::to_string(i));
-      lab.advance(10ms);
+      fixture.advance(10ms);
     }
     client.lose();
   };
   run("measures", false);
-  CHECK(lab.context().telemetry.notes.problems.list().empty());
+  CHECK(fixture.context().telemetry.notes.problems.list().empty());
   run("gw-1", true);
-  CHECK(only_problem(lab, "gw-1")
+  CHECK(only_problem(fixture, "gw-1")
             .starts_with("Republishes the messages that it receives from 'line/echo'"));
 }
 
 TEST_CASE("ten connections that break in a minute are a problem, orderly ones are none") {
-  Lab lab;
-  for (int i = 0; i < 20; ++i) join_from(lab, "192.0.2.7:1", v5("cron")).disconnect();
-  for (int i = 0; i < 9; ++i) join_from(lab, "192.0.2.7:1", v5("press-7")).lose();
-  CHECK(lab.context().telemetry.notes.problems.list().empty());
-  join_from(lab, "192.0.2.7:1", v5("press-7")).lose();
-  CHECK(only_problem(lab, "press-7").starts_with("Reconnects repeatedly."));
+  Fixture fixture;
+  for (int i = 0; i < 20; ++i) join_from(fixture, "192.0.2.7:1", v5("cron")).disconnect();
+  for (int i = 0; i < 9; ++i) join_from(fixture, "192.0.2.7:1", v5("press-7")).lose();
+  CHECK(fixture.context().telemetry.notes.problems.list().empty());
+  join_from(fixture, "192.0.2.7:1", v5("press-7")).lose();
+  CHECK(only_problem(fixture, "press-7").starts_with("Reconnects repeatedly."));
 }
 
 }  // namespace tandemq

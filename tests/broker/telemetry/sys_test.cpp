@@ -1,6 +1,6 @@
 #include "broker/telemetry/sys.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 #include "tests/tidy/source.hpp"
 
 #include <cstdlib>
@@ -11,26 +11,26 @@
 using namespace tandemq;
 
 TEST_CASE("$SYS topics come at once as retained, then when they change, and never for #") {
-  Lab lab(Config{});
-  Client& client = lab.join(v5("c"));
+  Fixture fixture(Config{});
+  Client& client = fixture.join(v5("c"));
   client.subscribe("#");
   client.subscribe("$SYS/broker/clients/connected");
   CHECK(client.next() == "$SYS/broker/clients/connected 1 retain");
-  lab.join(v5("d"));
-  lab.advance(10s);
+  fixture.join(v5("d"));
+  fixture.advance(10s);
   CHECK(client.next() == "$SYS/broker/clients/connected 2");
-  lab.advance(10s);
+  fixture.advance(10s);
   CHECK(client.next().empty());
 }
 
 TEST_CASE("$SYS has the topics that dashboards for Mosquitto read, each with a number or a text") {
-  Lab lab(Config{});
-  lab.context().telemetry.sys.traffic = [] { return Traffic{1'000, 2'000, 30}; };
-  Client& watch = lab.join(v5("watch"));
+  Fixture fixture(Config{});
+  fixture.context().telemetry.sys.traffic = [] { return Traffic{1'000, 2'000, 30}; };
+  Client& watch = fixture.join(v5("watch"));
   watch.subscribe("t", 1);
-  lab.join(v311("away", false)).disconnect();
-  lab.join(v5("c")).publish(retained("t", "hello", 1));
-  lab.advance(30s);
+  fixture.join(v311("away", false)).disconnect();
+  fixture.join(v5("c")).publish(retained("t", "hello", 1));
+  fixture.advance(30s);
   watch.drain();
   watch.subscribe("$SYS/#");
   std::map<std::string, std::string> values;
@@ -61,14 +61,14 @@ TEST_CASE("$SYS has the topics that dashboards for Mosquitto read, each with a n
 }
 
 TEST_CASE("a load is the number a minute") {
-  Lab lab(Config{});
+  Fixture fixture(Config{});
   std::uint64_t total = 0;
-  lab.context().telemetry.sys.traffic = [&] { return Traffic{total, 0, 0}; };
+  fixture.context().telemetry.sys.traffic = [&] { return Traffic{total, 0, 0}; };
   for (int i = 0; i < 360; ++i) {  // An hour.
     total += 100;
-    lab.advance(10s);
+    fixture.advance(10s);
   }
-  Client& client = lab.join(v5("c"));
+  Client& client = fixture.join(v5("c"));
   client.subscribe("$SYS/broker/load/bytes/received/1min");
   CHECK(client.next() == "$SYS/broker/load/bytes/received/1min 600.00 retain");
 }

@@ -1,6 +1,6 @@
 #include "broker/telemetry/trace.hpp"
 
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 using namespace tandemq;
 
@@ -22,11 +22,11 @@ TEST_CASE("a watch sees what fits its client, topic filter or address, until it 
 }
 
 TEST_CASE("a trace tells of packets in and out and of the end") {
-  Lab lab;
+  Fixture fixture;
   std::string seen;
-  lab.context().telemetry.trace.start(
+  fixture.context().telemetry.trace.start(
       Trace::Subject::client, "c", [&seen](const TraceEvent& event) { seen += event.text + "\n"; });
-  Client& client = lab.join(v5("c"));
+  Client& client = fixture.join(v5("c"));
   client.subscribe("t");
   client.publish("t", "x");
   client.disconnect();

@@ -61,20 +61,20 @@ def test_a_login_survives_a_failover_and_a_logout_ends_it_on_both_nodes(pair):
 
 
 def test_a_revocation_ends_sessions_and_streams_and_no_rollback_undoes_it(daemon, tmp_path):
-    one = daemon(ANY_PORT)
-    ctl = ctl_of(one)
-    add_account(one, "ben")
+    broker = daemon(ANY_PORT)
+    ctl = ctl_of(broker)
+    add_account(broker, "ben")
     token = ctl.text("token", "add", "ci", "--role=viewer", "--days=2").strip()
     [listed] = ctl.rows("token", "list")
     assert listed["expires_at"] - listed["created_at"] == 2 * 86_400_000
-    version = one.ask("config version")["version"]
+    version = broker.ask("config version")["version"]
     ctl.text("config", "export", "--secrets", str(tmp_path / "export"))
     assert not (tmp_path / "export/accounts").exists()
 
-    callers = [logged_in(one, "ben"), Browser(http_port(one), token=token)]
+    callers = [logged_in(broker, "ben"), Browser(http_port(broker), token=token)]
     streams = [caller.open("POST", "/v1/watch", {}) for caller in callers]
     assert all(json.loads(stream.readline())["role"] == "primary" for stream in streams)
-    add_account(one, "anna")
+    add_account(broker, "anna")
     ctl.text("admin", "delete", "ben")
     ctl.text("token", "delete", "ci")
     assert [caller.call("status")[0] for caller in callers] == [401, 401]
@@ -89,38 +89,38 @@ def test_a_revocation_ends_sessions_and_streams_and_no_rollback_undoes_it(daemon
 
 
 def test_the_console_asks_for_the_password_again_and_keeps_the_last_admin(daemon):
-    one = daemon(ANY_PORT)
-    add_account(one, "anna")
-    anna = logged_in(one, "anna")
+    broker = daemon(ANY_PORT)
+    add_account(broker, "anna")
+    anna = logged_in(broker, "anna")
     for wrong in ({}, {"password": "a wrong one"}):
         assert anna.call("token add", name="ci", role="admin", **wrong)[0] == 403
     assert anna.call("token list") == (200, [])
     for status, refusal in (anna.call("admin delete", name="anna", author="root"),
                             anna.call("admin set", name="anna", role="viewer", password=PASSWORD)):
         assert status == 409 and "last admin" in refusal["error"]["text"]
-    assert linked_browser(one).call("password", old=PASSWORD, new=PASSWORD)[0] == 403
+    assert linked_browser(broker).call("password", old=PASSWORD, new=PASSWORD)[0] == 403
 
-    assert "no admin is left" in ctl_of(one).text("admin", "set", "anna", "--role=viewer")
+    assert "no admin is left" in ctl_of(broker).text("admin", "set", "anna", "--role=viewer")
     assert anna.call("status")[0] == 401
-    assert logged_in(one, "anna").call("admin list")[0] == 403
+    assert logged_in(broker, "anna").call("admin list")[0] == 403
 
 
 def test_guesses_are_throttled_and_do_not_show_which_accounts_exist(daemon):
-    one = daemon(ANY_PORT, "--auth.max_failures=2")
-    add_account(one, "anna")
-    browser = Browser(http_port(one))
+    broker = daemon(ANY_PORT, "--auth.max_failures=2")
+    add_account(broker, "anna")
+    browser = Browser(http_port(broker))
     known, unknown = (browser.call("login", user=user, password="guess") for user in ("anna", "x"))
     assert known == unknown and known[0] == 401
     wait_until(lambda: browser.call("login", user="anna", password="guess")[0] == 429, "a pause")
 
 
 def test_guesses_from_many_addresses_are_throttled_but_do_not_lock_the_owner_out(daemon):
-    one = daemon(ANY_PORT)
-    add_account(one, "anna")
-    logged_in(one, "anna")
+    broker = daemon(ANY_PORT)
+    add_account(broker, "anna")
+    logged_in(broker, "anna")
 
     def guess(user, host):
-        line = http.client.HTTPConnection("127.0.0.1", http_port(one), timeout=TIMEOUT_S,
+        line = http.client.HTTPConnection("127.0.0.1", http_port(broker), timeout=TIMEOUT_S,
                                           source_address=(f"127.0.1.{host}", 0))
         line.request("POST", "/v1/login", json.dumps({"user": user, "password": "guess"}))
         response = line.getresponse()
@@ -128,13 +128,13 @@ def test_guesses_from_many_addresses_are_throttled_but_do_not_lock_the_owner_out
 
     unknown, known = ({guess(user, host) for host in range(1, 21)} for user in ("x", "anna"))
     assert known == unknown and {status for status, _ in known} == {401, 429}
-    logged_in(one, "anna")
+    logged_in(broker, "anna")
 
 
 def test_a_request_from_another_site_changes_nothing(daemon):
-    one = daemon(ANY_PORT)
-    add_account(one, "anna")
-    anna = logged_in(one, "anna")
+    broker = daemon(ANY_PORT)
+    add_account(broker, "anna")
+    anna = logged_in(broker, "anna")
     message = {"topic": "state", "payload": "on", "retain": True}
     foreign = [{"Origin": "https://evil.example"}, {"Origin": "null"},
                {"Origin": f"http://127.0.0.1:{anna.port + 1}"},
@@ -150,18 +150,18 @@ def test_a_request_from_another_site_changes_nothing(daemon):
     for method in ("GET", "OPTIONS"):
         response = anna.open(method, "/v1/publish", message)
         assert response.status == 405 and "Access-Control-Allow-Origin" not in response.headers
-    assert one.ask("retained get", topic="state") is None
+    assert broker.ask("retained get", topic="state") is None
 
     own = {"Origin": f"http://127.0.0.1:{anna.port}", "Sec-Fetch-Site": "same-origin"}
     assert anna.open("POST", "/v1/publish", message, own).status == 200
-    assert one.ask("retained get", topic="state")["payload"] == "on"
+    assert broker.ask("retained get", topic="state")["payload"] == "on"
 
 
 def test_the_cookie_is_protected_and_each_broker_has_its_own(daemon, tmp_path):
     cert, key = make_certificate(tmp_path)
     port = free_port()
-    one = daemon(f"--admin.http=https://127.0.0.1:{port}?cert={cert}&key={key}")
-    add_account(one, "anna", "viewer")
+    broker = daemon(f"--admin.http=https://127.0.0.1:{port}?cert={cert}&key={key}")
+    add_account(broker, "anna", "viewer")
     anna = Browser(port, cert)
     assert anna.open("GET", "/v1/session").status == 401
     login = anna.open("POST", "/v1/login", {"user": "anna", "password": PASSWORD})
@@ -173,22 +173,22 @@ def test_the_cookie_is_protected_and_each_broker_has_its_own(daemon, tmp_path):
     assert json.loads(anna.open("GET", "/v1/session").read()) == session
     assert linked_browser(daemon(ANY_PORT)).cookie.partition("=")[0] not in cookie
 
-    stolen = anna.at(one)
+    stolen = anna.at(broker)
     assert anna.call("logout")[0] == 200
-    one.restart()
+    broker.restart()
     assert stolen.call("status")[0] == 401
 
 
 def test_every_route_refuses_a_password_of_fewer_than_12_characters(daemon):
-    one = daemon(ANY_PORT)
-    add_account(one, "anna")
-    anna = logged_in(one, "anna")
+    broker = daemon(ANY_PORT)
+    add_account(broker, "anna")
+    anna = logged_in(broker, "anna")
     for short in ("x" * 11, "ü" * 11):
         refusals = [anna.call("password", old=PASSWORD, new=short)]
         for verb, name in (("add", "ben"), ("set", "anna")):
             refusals += [
                 anna.call(f"admin {verb}", name=name, new_password=short, password=PASSWORD),
-                ctl_of(one).refused("admin", verb, name, input=short.encode())]
+                ctl_of(broker).refused("admin", verb, name, input=short.encode())]
         assert all("at least 12 characters" in str(refusal) for refusal in refusals), refusals
     assert anna.call("password", old=PASSWORD, new="ü" * 12)[0] == 200
 

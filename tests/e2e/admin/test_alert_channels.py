@@ -102,39 +102,43 @@ def test_servers_that_hang_delay_no_client_and_no_shutdown(daemon):
         silent = held.enter_context(socket.create_server(("127.0.0.1", free_port())))
         silent.settimeout(TIMEOUT_S)
         address = "127.0.0.1:%d" % silent.getsockname()[1]
-        one = daemon(f"--alert.webhook=http://{address}/", f"--alert.smtp=smtp://{address}",
-                     f"--alert.heartbeat_url=http://{address}/", *ADDRESSES, *EACH_PROBLEM_AT_ONCE)
-        cause_a_problem(one)
+        broker = daemon(f"--alert.webhook=http://{address}/", f"--alert.smtp=smtp://{address}",
+                        f"--alert.heartbeat_url=http://{address}/", *ADDRESSES,
+                        *EACH_PROBLEM_AT_ONCE)
+        cause_a_problem(broker)
         for _ in range(3):  # No channel waits for another one.
             held.enter_context(silent.accept()[0])
-        with one.connected() as client:
+        with broker.connected() as client:
             for _ in range(20):
                 client.publish("hall/1", b"21.5", qos=1)
-        assert [(row["queued"], row["failures"]) for row in channels(one).values()] == [(1, 0)] * 3
-        one.stop()
-        assert "stopping with 1 message that the mail server has not confirmed" in one.text()
-        assert " fails: " not in one.text()
-    one.start()  # The fixture stops it.
+        assert [(row["queued"], row["failures"])
+                for row in channels(broker).values()] == [(1, 0)] * 3
+        broker.stop()
+        assert "stopping with 1 message that the mail server has not confirmed" in broker.text()
+        assert " fails: " not in broker.text()
+    broker.start()  # The fixture stops it.
 
 
 def test_a_failing_channel_is_a_problem_and_loses_no_alert_and_no_secret(daemon, hook, tmp_path):
     audit = tmp_path / "audit.log"
-    one = daemon("--admin.http=127.0.0.1:0", f"--audit.destination={audit}", *EACH_PROBLEM_AT_ONCE)
-    ctl = ctl_of(one)
+    broker = daemon("--admin.http=127.0.0.1:0", f"--audit.destination={audit}",
+                    *EACH_PROBLEM_AT_ONCE)
+    ctl = ctl_of(broker)
 
     def failures():
-        return [row["finding"] for row in one.ask_rows("problems") or ()
+        return [row["finding"] for row in broker.ask_rows("problems") or ()
                 if row.get("kind") == "alert_failed" and not row["resolved"]]
 
     hook.status = 500
     said = ctl.text("config", "set", "alert.webhook", hook.url)
     said += ctl.text("config", "set", "alert.smtp_password", MAIL_PASSWORD)
-    cause_a_problem(one)
-    assert "HTTP status 500" in wait_until(failures, "the problem of the webhook", one.text)[0]
-    assert value(metrics(one), "tandemq_alert_channel_failing", channel="webhook") == 1
+    cause_a_problem(broker)
+    assert "HTTP status 500" in wait_until(failures, "the problem of the webhook", broker.text)[0]
+    assert value(metrics(broker), "tandemq_alert_channel_failing", channel="webhook") == 1
     hook.status = 200
     ctl.text("alert", "test")  # A success ends the pause.
-    wait_until(lambda: "problem" in hook.events() and not failures(), "the queued alert", one.text)
+    wait_until(lambda: "problem" in hook.events() and not failures(), "the queued alert",
+               broker.text)
 
     ctl.text("config", "export", tmp_path / "git")
     assert "unchanged" in ctl.text("config", "apply", tmp_path / "git")
@@ -142,24 +146,24 @@ def test_a_failing_channel_is_a_problem_and_loses_no_alert_and_no_secret(daemon,
                   ("config", "reload"), ("config", "rollback", "1", "--dry-run"),
                   ("alert", "list")):
         said += ctl.text("--json", *words)
-    wait_until(lambda: "alert test" in audit.read_text(), "the audit trail", one.text)
-    said += (tmp_path / "git/settings.conf").read_text() + audit.read_text() + one.text()
+    wait_until(lambda: "alert test" in audit.read_text(), "the audit trail", broker.text)
+    said += (tmp_path / "git/settings.conf").read_text() + audit.read_text() + broker.text()
     assert "alert.webhook" in said and "s3cret" not in said
 
 
 def test_mail_needs_starttls_a_trusted_certificate_and_the_password(daemon, authority, mail):
-    stranger, one = daemon(), daemon(f"--alert.ca={authority.pem}")
+    stranger, broker = daemon(), daemon(f"--alert.ca={authority.pem}")
     set_up_mail(stranger, mail)
     assert "certificate" in failure_of_test(stranger)
     with contextlib.closing(MailServer(None)) as plain:
-        set_up_mail(one, plain)
-        assert "STARTTLS" in failure_of_test(one)
-    set_up_mail(one, mail, password="wrong")
-    assert "535" in failure_of_test(one)
+        set_up_mail(broker, plain)
+        assert "STARTTLS" in failure_of_test(broker)
+    set_up_mail(broker, mail, password="wrong")
+    assert "535" in failure_of_test(broker)
     assert mail.mails == []
 
-    set_up_mail(one, mail, f"--to={UNKNOWN_RECIPIENT},anna@example.com")
-    assert "one of the recipients: 550" in failure_of_test(one)
+    set_up_mail(broker, mail, f"--to={UNKNOWN_RECIPIENT},anna@example.com")
+    assert "one of the recipients: 550" in failure_of_test(broker)
     assert mail.subjects() == ["[tandemq] Test alert from node a"]
 
 

@@ -74,7 +74,8 @@ class Prometheus:
     def await_tiles(self, *patterns):
         """Waits until the tiles match these regular expressions, from left to right."""
         def tiles():
-            return " | ".join(self.tile(one) for one in BOARD["panels"] if one["type"] == "stat")
+            return " | ".join(self.tile(panel) for panel in BOARD["panels"]
+                              if panel["type"] == "stat")
 
         wait_until(lambda: re.fullmatch(r" \| ".join(patterns), tiles()), f"the tiles {patterns}",
                    tiles)
@@ -97,33 +98,34 @@ class Prometheus:
 def test_a_switchover_is_silent_and_what_goes_wrong_is_not(pair, tmp_path):
     ports = {"a": free_port(), "b": free_port()}
     token = write_secret(tmp_path / "token")
-    one = pair("--limits.max_connections=10", "--limits.max_queued_messages=100",
-               f"--admin.http_token_file={token}", policy="heartbeat",
-               own=lambda name: [f"--admin.http=127.0.0.1:{ports[name]}"])
-    one.await_sync()
+    cluster = pair("--limits.max_connections=10", "--limits.max_queued_messages=100",
+                   f"--admin.http_token_file={token}", policy="heartbeat",
+                   own=lambda name: [f"--admin.http=127.0.0.1:{ports[name]}"])
+    cluster.await_sync()
     prometheus = Prometheus(tmp_path, ports, token)
     try:
         prometheus.await_scrapes()
-        one.switch_over(one.primary)
-        one.await_sync()
-        leads = f'tandemq_role{{role="primary", instance=~".*:{ports[one.primary.name]}"}} == 1'
-        one.until(lambda: prometheus.ask(leads) and not prometheus.ask("ALERTS"),
-                  "the new primary to be scraped, with no alert pending")
+        cluster.switch_over(cluster.primary)
+        cluster.await_sync()
+        leads = f'tandemq_role{{role="primary", instance=~".*:{ports[cluster.primary.name]}"}} == 1'
+        cluster.until(lambda: prometheus.ask(leads) and not prometheus.ask("ALERTS"),
+                      "the new primary to be scraped, with no alert pending")
 
-        with one.connected(client_id="away", clean=False, props={"session_expiry": 100}) as away:
+        with cluster.connected(client_id="away", clean=False,
+                               props={"session_expiry": 100}) as away:
             away.subscribe(("t", 1))
             away.disconnect()
-        clients = [one.connected() for _ in range(9)]
+        clients = [cluster.connected() for _ in range(9)]
         for _ in range(90):
             clients[0].publish("t", "x", 1)
-        one.standby.kill()
+        cluster.standby.kill()
         wrong = {"ConnectionsNearLimit", "QueueNearLimit", "SoonFull", "NodeDown", "NoFailover"}
         prometheus.await_alerts(*wrong)
 
         for client in clients:
             client.disconnect()
-        one.primary.ctl("queue", "purge", "away", "--force")
-        one.standby.launch()
+        cluster.primary.ctl("queue", "purge", "away", "--force")
+        cluster.standby.launch()
         prometheus.await_alerts()
         assert prometheus.fired(within="10m") == wrong
     finally:
@@ -133,15 +135,15 @@ def test_a_switchover_is_silent_and_what_goes_wrong_is_not(pair, tmp_path):
 def test_the_tiles_of_the_board_are_true_in_each_state_of_the_pair(pair, daemon, tmp_path):
     ports = {"a": free_port(), "b": free_port()}
     token = write_secret(tmp_path / "token")
-    one = pair("--limits.max_queued_messages=10", "--queue_full=drop_newest",
-               f"--admin.http_token_file={token}", policy="heartbeat",
-               own=lambda name: [f"--admin.http=127.0.0.1:{ports[name]}"])
-    one.await_sync()
-    first, second = one.primary, one.standby
-    with one.connected(client_id="away", clean=False, props={"session_expiry": 3600}) as away:
+    cluster = pair("--limits.max_queued_messages=10", "--queue_full=drop_newest",
+                   f"--admin.http_token_file={token}", policy="heartbeat",
+                   own=lambda name: [f"--admin.http=127.0.0.1:{ports[name]}"])
+    cluster.await_sync()
+    first, second = cluster.primary, cluster.standby
+    with cluster.connected(client_id="away", clean=False, props={"session_expiry": 3600}) as away:
         away.subscribe(("t", 1))
         away.disconnect()
-    leads = {node: f"green 127.0.0.1:{ports[node.name]}" for node in one.nodes}
+    leads = {node: f"green 127.0.0.1:{ports[node.name]}" for node in cluster.nodes}
     # A busy machine may have problems of its own, such as a slow disk.
     any_problems, lost = r"(green|orange) \d+", r"red [\d.]+"
     whole = ("green the other one serves", "green in sync", "green 0", any_problems)
@@ -149,7 +151,7 @@ def test_the_tiles_of_the_board_are_true_in_each_state_of_the_pair(pair, daemon,
     prometheus = Prometheus(tmp_path, ports, token)
     try:
         prometheus.await_tiles(leads[first], *whole, "green 0")
-        one.switch_over(first)
+        cluster.switch_over(first)
         prometheus.await_tiles(leads[second], *whole, "green 0")
         first.kill()
         prometheus.await_tiles(leads[second], *alone, "green 0")
@@ -158,19 +160,19 @@ def test_the_tiles_of_the_board_are_true_in_each_state_of_the_pair(pair, daemon,
 
         first.launch()
         second.launch()
-        one.find_primary()
-        one.await_sync()
-        victim, survivor = one.primary, one.standby
+        cluster.find_primary()
+        cluster.await_sync()
+        victim, survivor = cluster.primary, cluster.standby
         prometheus.await_tiles(leads[victim], *whole, "green 0")
         drops = 'tandemq_messages_dropped_total{reason="queue_full"}'
-        one.until(lambda: len(prometheus.series(f"{drops} == 0")) == 2, "a 0 from each role")
+        cluster.until(lambda: len(prometheus.series(f"{drops} == 0")) == 2, "a 0 from each role")
         victim.kill()
-        one.await_takeover()
-        with one.connected() as publisher:
+        cluster.await_takeover()
+        with cluster.connected() as publisher:
             for _ in range(30):
                 publisher.publish("t", "x", 1)
         prometheus.await_tiles(leads[survivor], *alone, lost)
-        one.until(lambda: "MessagesDropped" in prometheus.fired(), "the alert about the drops")
+        cluster.until(lambda: "MessagesDropped" in prometheus.fired(), "the alert about the drops")
 
         survivor.kill()
         daemon(f"--admin.http=127.0.0.1:{ports[first.name]}", f"--admin.http_token_file={token}")
@@ -190,18 +192,19 @@ def test_the_board_and_the_documentation_name_what_a_pair_exports(pair, tmp_path
     server = Authority(tmp_path / "authority").issue("server")
     (tmp_path / "bridges.conf").write_text(
         f"[west]\naddress = mqtt://127.0.0.1:{free_port()}\ntopic = hall/# out 1\n")
-    one = pair(f"--admin.http_token_file={token}", "--audit.destination=stderr",
-               f"--bridge.file={tmp_path / 'bridges.conf'}", "--failover.gateway=127.0.0.1",
-               f"--alert.webhook=http://127.0.0.1:{free_port()}/",
-               "--failover.relay=true", policy="gateway", own=lambda name: [
-                   f"--admin.http=127.0.0.1:{ports[name]}",
-                   f"--listener=wss://127.0.0.1:{free_port()}?cert={server.cert}"
-                   f"&key={server.key}&proxy=127.0.0.1",
-                   f"--heartbeat.listen=127.0.0.1:{beats[name]}",
-                   f"--heartbeat.peer=127.0.0.1:{beats[other[name]]}",
-                   f"--follower.listen=127.0.0.1:{free_port()}"])
-    one.await_sync()
-    with one.primary.connected(wire.V5, "$sink/archive", props={"session_expiry": 3600}) as sink:
+    cluster = pair(f"--admin.http_token_file={token}", "--audit.destination=stderr",
+                   f"--bridge.file={tmp_path / 'bridges.conf'}", "--failover.gateway=127.0.0.1",
+                   f"--alert.webhook=http://127.0.0.1:{free_port()}/",
+                   "--failover.relay=true", policy="gateway", own=lambda name: [
+                       f"--admin.http=127.0.0.1:{ports[name]}",
+                       f"--listener=wss://127.0.0.1:{free_port()}?cert={server.cert}"
+                       f"&key={server.key}&proxy=127.0.0.1",
+                       f"--heartbeat.listen=127.0.0.1:{beats[name]}",
+                       f"--heartbeat.peer=127.0.0.1:{beats[other[name]]}",
+                       f"--follower.listen=127.0.0.1:{free_port()}"])
+    cluster.await_sync()
+    with cluster.primary.connected(wire.V5, "$sink/archive",
+                                   props={"session_expiry": 3600}) as sink:
         sink.subscribe(("hall/#", 1))
     sources = [*BOARD["annotations"]["list"], *(target for panel in BOARD["panels"]
                                                 for target in panel.get("targets", ()))]
@@ -212,8 +215,9 @@ def test_the_board_and_the_documentation_name_what_a_pair_exports(pair, tmp_path
     try:
         prometheus.await_scrapes()
         # What is compared with 0 has no value as long as all is well.
-        one.until(lambda: all(prometheus.ask(query) or query.endswith("> 0") for query in queries),
-                  "a value for each query of the board")
+        cluster.until(lambda: all(prometheus.ask(query) or query.endswith("> 0")
+                                  for query in queries),
+                      "a value for each query of the board")
         # Of all scrapes: one that takes more than its second ends the series of that node.
         exported = prometheus.ask(
             'count by (__name__) (last_over_time({__name__=~"tandemq_.*"}[10m]))')

@@ -37,11 +37,11 @@ def lines(path):
 @pytest.fixture
 def audited(daemon, tmp_path):
     users = scram_line("ann", "ann-password") + scram_line("root", "root-password")
-    one = daemon(f"--auth.password_file={written(tmp_path / 'passwords', users)}",
-                 f"--auth.acl_file={written(tmp_path / 'rules', RULES)}",
-                 f"--audit.destination={tmp_path / 'audit.log'}", "--auth.anonymous=false")
-    one.trail = tmp_path / "audit.log"
-    return one
+    broker = daemon(f"--auth.password_file={written(tmp_path / 'passwords', users)}",
+                    f"--auth.acl_file={written(tmp_path / 'rules', RULES)}",
+                    f"--audit.destination={tmp_path / 'audit.log'}", "--auth.anonymous=false")
+    broker.trail = tmp_path / "audit.log"
+    return broker
 
 
 def await_lines(one, client_id, count):
@@ -130,17 +130,19 @@ def test_the_file_is_opened_anew_on_sighup(audited):
 
 
 def test_a_full_disk_costs_lines_and_no_client(daemon):
-    one = daemon("--audit.destination=/dev/full")
+    broker = daemon("--audit.destination=/dev/full")
     for _ in range(20):
-        one.connected().disconnect()
-    one.await_text("audit.destination = /dev/full: it cannot be written: No space left on device")
+        broker.connected().disconnect()
+    broker.await_text(
+        "audit.destination = /dev/full: it cannot be written: No space left on device")
 
 
 def test_lines_of_text_on_stderr(daemon):
-    one = daemon("--audit.destination=stderr", "--audit.format=text")
+    broker = daemon("--audit.destination=stderr", "--audit.format=text")
     client_id = unique("text client")
-    one.connected(client_id=client_id).disconnect()
-    one.await_text(f' a disconnected client="{client_id}" user={profile.USER} address=127.0.0.1:')
+    broker.connected(client_id=client_id).disconnect()
+    broker.await_text(
+        f' a disconnected client="{client_id}" user={profile.USER} address=127.0.0.1:')
 
 
 def test_a_trail_that_cannot_be_is_refused_with_its_key(daemon, tmp_path):

@@ -83,22 +83,22 @@ def test_both_nodes_name_who_changed_what(nodes, monkeypatch, tmp_path):
 def test_edits_are_audited_at_a_sighup_and_at_a_start(daemon, tmp_path):
     path = tmp_path / "tandemq.conf"
     path.write_text("limits.max_inflight = 5\n")
-    one = daemon(f"--config={path}", profile.OPEN)
+    broker = daemon(f"--config={path}", profile.OPEN)
     path.write_text("limits.max_inflight = 6\nlog.level = error\n"
                     "alert.webhook = http://127.0.0.1:1/planted\n")
-    one.process.send_signal(signal.SIGHUP)
-    await_line(one, "via=SIGHUP", "config reload", "result=ok")
+    broker.process.send_signal(signal.SIGHUP)
+    await_line(broker, "via=SIGHUP", "config reload", "result=ok")
     for change in ("max_inflight: '5' to '6'", "log.level: 'info' to 'error'", "alert.webhook: "):
-        await_line(one, "config_changed", change)
+        await_line(broker, "config_changed", change)
     path.write_text(f"listener = {URLS[0]}\n")
-    one.process.send_signal(signal.SIGHUP)
-    await_line(one, "via=SIGHUP", "result=failed")
-    ctl_of(one).refused("config", "reload")
+    broker.process.send_signal(signal.SIGHUP)
+    await_line(broker, "via=SIGHUP", "result=failed")
+    ctl_of(broker).refused("config", "reload")
     path.write_text("limits.max_inflight = 7\n")
-    one.stop()
-    one.start()
-    await_line(one, "config_changed", "max_inflight: '6' to '7'")
-    assert leaks(one) == []
+    broker.stop()
+    broker.start()
+    await_line(broker, "config_changed", "max_inflight: '6' to '7'")
+    assert leaks(broker) == []
 
 
 def planted_calls(command):
@@ -135,44 +135,46 @@ def test_every_command_is_audited_without_its_secrets(nodes):
 
 def test_no_setting_takes_a_secret_to_the_trail(daemon, tmp_path):
     path = tmp_path / "audit"
-    one = daemon(f"--audit.destination={path}")
-    keys = [row["key"] for row in one.ask_rows("config show")]
+    broker = daemon(f"--audit.destination={path}")
+    keys = [row["key"] for row in broker.ask_rows("config show")]
     for key in keys:
         for url in URLS:
-            one.ask_rows("config set", key=key, value=[url.replace("host", "127.0.0.1:1")])
-    assert one.ask_rows("config set", key="alert.smtp_password", value=["planted"])
-    one.ask_rows("config unset", key="alert.smtp_password=planted")
-    one.ask_rows("passwd set anna planted")
-    assert one.ask_rows("config rollback", version=1)
-    wait_until(lambda: "config rollback" in path.read_text(), "the last line", one.text)
+            broker.ask_rows("config set", key=key, value=[url.replace("host", "127.0.0.1:1")])
+    assert broker.ask_rows("config set", key="alert.smtp_password", value=["planted"])
+    broker.ask_rows("config unset", key="alert.smtp_password=planted")
+    broker.ask_rows("passwd set anna planted")
+    assert broker.ask_rows("config rollback", version=1)
+    wait_until(lambda: "config rollback" in path.read_text(), "the last line", broker.text)
     assert path.read_text().count('"config set"') == len(keys) * len(URLS) + 1
     assert [line for line in path.read_text().splitlines() if "planted" in line] == []
 
 
 def test_an_unwritable_trail_is_a_problem_and_changes_go_to_the_log(daemon, tmp_path):
     path = tmp_path / "audit"
-    one = daemon(f"--audit.destination={path}")
+    broker = daemon(f"--audit.destination={path}")
     (tmp_path / "full").symlink_to("/dev/full")
     (tmp_path / "full").replace(path)
-    wait_until(lambda: "No space left" in one.problem("audit_failed"), "the problem", one.text)
-    assert one.ask("publish", topic="hall/1", payload="on") is not None
-    await_line(one, "publish", "hall/1")
+    wait_until(lambda: "No space left" in broker.problem("audit_failed"), "the problem",
+               broker.text)
+    assert broker.ask("publish", topic="hall/1", payload="on") is not None
+    await_line(broker, "publish", "hall/1")
     path.unlink()
-    wait_until(lambda: not one.problem("audit_failed"), "the end of the problem", one.text)
+    wait_until(lambda: not broker.problem("audit_failed"), "the end of the problem", broker.text)
     assert json.loads(path.read_text().splitlines()[0])["lost"] > 0
 
 
 def test_neither_a_viewers_refusals_nor_automatic_pulls_fill_the_trail(daemon):
-    one = daemon(ANY_PORT)
-    viewer, admin, ctl = linked_browser(one, "--read-only"), linked_browser(one), ctl_of(one)
+    broker = daemon(ANY_PORT)
+    viewer, admin, ctl = linked_browser(broker,
+                                        "--read-only"), linked_browser(broker), ctl_of(broker)
     for number in range(10):
         assert viewer.call("retained delete", filter=f"t/{number}")[0] == 403
         assert admin.call("retained delete", filter="#")[0] == 200
     ctl.text("config", "pull", "--keep-edits")
     ctl.text("config", "pull")  # This one may discard edits.
-    assert leaks(one) == []
+    assert leaks(broker) == []
     counts = {"role=viewer": 1, "role=admin": 10, "config outdated": 1}
-    lines = [line for line in trail(one) if "command=login" not in line]
+    lines = [line for line in trail(broker) if "command=login" not in line]
     assert {part: sum(part in line for line in lines) for part in counts} == counts
 
 
@@ -180,7 +182,7 @@ def test_a_failed_reload_takes_no_secret_to_the_log_or_the_problems(daemon, tmp_
     conf, bridges = tmp_path / "tandemq.conf", tmp_path / "bridges"
     conf.touch()
     bridges.touch()
-    one = daemon(f"--config={conf}", f"--bridge.file={bridges}")
+    broker = daemon(f"--config={conf}", f"--bridge.file={bridges}")
     urls = [f"{scheme}user:{password}@host:1" for scheme in ("", "mqtt://", "https://", "typo://")
             for password in ("planted", "planted=/planted", "planted' @planted", "planted?planted")]
     slips = [" planted", ": planted", " planted==", " https://host/planted?key=planted"]
@@ -195,8 +197,8 @@ def test_a_failed_reload_takes_no_secret_to_the_log_or_the_problems(daemon, tmp_
     faults += [(bridges, "[west]\npasword" + slip) for slip in slips]
     for file, text in faults:
         file.write_text(text + "\n")
-        one.ask_rows("config reload")  # Only a restart refuses some of these.
+        broker.ask_rows("config reload")  # Only a restart refuses some of these.
         file.write_text("")
-    assert leaks(one) == [] and "reload failed" in one.text()
-    assert [line for line in one.log.read_text().splitlines() if "planted" in line] == []
-    assert "planted" not in wait_until(lambda: one.problem("config_refused"), "the problem")
+    assert leaks(broker) == [] and "reload failed" in broker.text()
+    assert [line for line in broker.log.read_text().splitlines() if "planted" in line] == []
+    assert "planted" not in wait_until(lambda: broker.problem("config_refused"), "the problem")

@@ -260,21 +260,21 @@ def test_a_file_that_only_one_node_names_is_in_force_on_both(plant):
 
 
 def test_a_broken_or_missing_file_fails_the_reload_and_does_not_stop_a_start(daemon):
-    one = daemon()
-    users = (one.directory / "passwd").read_text()
+    broker = daemon()
+    users = (broker.directory / "passwd").read_text()
     for break_it, words in ((lambda path: path.write_text("anna:plain\n"), "line 1"),
                             (lambda path: path.rename(path.with_suffix(".x")) and path.mkdir(),
                              "cannot be read")):
-        break_it(one.directory / "passwd")
-        assert words in ctl_of(one).refused("config", "reload")
-        one.restart()
-        assert lets_in(one, *one.login)
-        wait_until(lambda: refusals(one), "the file to be a problem", one.text)
-        assert b"configuration is valid" not in ctl_of(one).run("doctor").stdout
-    (one.directory / "passwd").rmdir()
-    ctl_of(one).text("config", "pull")
-    assert (one.directory / "passwd").read_text() == users
-    wait_until(lambda: not refusals(one), "the problem to end", one.text)
+        break_it(broker.directory / "passwd")
+        assert words in ctl_of(broker).refused("config", "reload")
+        broker.restart()
+        assert lets_in(broker, *broker.login)
+        wait_until(lambda: refusals(broker), "the file to be a problem", broker.text)
+        assert b"configuration is valid" not in ctl_of(broker).run("doctor").stdout
+    (broker.directory / "passwd").rmdir()
+    ctl_of(broker).text("config", "pull")
+    assert (broker.directory / "passwd").read_text() == users
+    wait_until(lambda: not refusals(broker), "the problem to end", broker.text)
 
 
 def test_export_apply_history_and_rollback(plant, tmp_path):

@@ -189,7 +189,7 @@ def test_the_status_comes_each_second_until_the_session_ends(consoles):
     stream = browser.open("POST", "/v1/watch", {})
     states = [json.loads(stream.readline()) for _ in range(3)]
     assert time.monotonic() - since > 1.5
-    assert all(one["role"] == "primary" and one["peer"]["in_sync"] for one in states)
+    assert all(state["role"] == "primary" and state["peer"]["in_sync"] for state in states)
     assert ctl_of(pair.primary).record("console", "--end-sessions")["ended"]
     wait_until(lambda: not stream.readline(), "the stream to end with its session")
 

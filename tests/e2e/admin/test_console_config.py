@@ -42,10 +42,10 @@ class Admin:
 
 
 def test_users_come_and_go_through_the_standby_and_no_password_is_kept(pair, tmp_path):
-    one = pair(ANY_PORT, NO_DELAYS,
-               own=lambda name: (f"--audit.destination={tmp_path / name}.audit",))
-    one.await_sync()
-    primary, admin = one.primary, Admin(one.standby)
+    cluster = pair(ANY_PORT, NO_DELAYS,
+                   own=lambda name: (f"--audit.destination={tmp_path / name}.audit",))
+    cluster.await_sync()
+    primary, admin = cluster.primary, Admin(cluster.standby)
     version = admin("config version")["version"]
     anna = {"user": "anna", "password": "anna-password"}
     assert "passwd: added anna" in admin.lines("passwd set", dry_run=True, **anna)
@@ -81,22 +81,22 @@ def test_users_come_and_go_through_the_standby_and_no_password_is_kept(pair, tmp
     assert primary.ask_rows("config history")[-1]["author"].endswith(", console")
 
     audit = tmp_path / "a.audit"
-    one.until(lambda: audit.read_text().count("passwd generate") == 3, "the audit lines")
-    kept = admin.seen + audit.read_text() + (tmp_path / "b.audit").read_text() + one.text()
+    cluster.until(lambda: audit.read_text().count("passwd generate") == 3, "the audit lines")
+    kept = admin.seen + audit.read_text() + (tmp_path / "b.audit").read_text() + cluster.text()
     secrets = ("anna-password", "bob-password", "stray-password", generated["password"],
                hashed.strip().rpartition("$")[2], "$argon2id$")
     assert not [secret for secret in secrets if secret in kept]
 
 
 def test_the_first_user_says_what_changes_for_anonymous_clients(daemon, tmp_path):
-    one = daemon(profile.OPEN, ANY_PORT, NO_DELAYS)
-    admin, ctl = Admin(one), ctl_of(one)
+    broker = daemon(profile.OPEN, ANY_PORT, NO_DELAYS)
+    admin, ctl = Admin(broker), ctl_of(broker)
     assert admin("passwd list") == [
         {"total": 0, "matching": 0, "item": "passwd", "items": ["passwd"]}]
-    assert lets_in(one, "anna", "anything")
+    assert lets_in(broker, "anna", "anything")
     said = admin.lines("passwd set", user="anna", password="right", kind="scram")
     assert "needs the right password" in said and "set auth.anonymous to false" in said
-    assert lets_in(one, "anna", "right") and not lets_in(one, "anna", "anything")
+    assert lets_in(broker, "anna", "right") and not lets_in(broker, "anna", "anything")
 
     said = ctl.text("passwd", "import", written(tmp_path / "users", scram_line("bob", "b")))
     assert "added bob" in said and "anonymous" not in said
@@ -108,9 +108,10 @@ def test_the_first_user_says_what_changes_for_anonymous_clients(daemon, tmp_path
 
 def test_a_setting_outlasts_reloads_and_a_restart_and_is_rolled_back(pair):
     key = "limits.max_inflight"
-    one = pair(ANY_PORT, f"--{key}=5", "--auth.http_url=http://127.0.0.1:1/login?key=url-secret")
-    one.await_sync()
-    admin, direct = Admin(one.standby), Admin(one.primary)
+    cluster = pair(ANY_PORT, f"--{key}=5",
+                   "--auth.http_url=http://127.0.0.1:1/login?key=url-secret")
+    cluster.await_sync()
+    admin, direct = Admin(cluster.standby), Admin(cluster.primary)
     assert "'5' to '7'" in admin.lines("config set", key=key, value=["7"])
     assert "expected a number" in admin.refused("config set", key=key, value=["0"])
     for other in ("vip.command", "auth.acl_file", "follower.listen"):
@@ -118,9 +119,9 @@ def test_a_setting_outlasts_reloads_and_a_restart_and_is_rolled_back(pair):
         assert not admin.setting(other)["editable"]
     assert admin.setting("auth.http_url")["hidden"] and "url-secret" not in admin.seen
 
-    one.standby.restart()
-    one.await_sync()
-    for node in one.nodes:
+    cluster.standby.restart()
+    cluster.await_sync()
+    for node in cluster.nodes:
         ctl_of(node).text("config", "reload")
         ctl_of(node).text("config", "pull")
     shown = direct.setting(key)
@@ -150,13 +151,13 @@ def test_the_stored_mail_password_goes_to_no_other_server(daemon):
 
 def test_polls_and_checks_of_a_draft_are_audited_once(daemon, tmp_path):
     audit = tmp_path / "audit"
-    one = daemon(ANY_PORT, f"--audit.destination={audit}")
-    admin = Admin(one)
+    broker = daemon(ANY_PORT, f"--audit.destination={audit}")
+    admin = Admin(broker)
     for number in range(3):
         admin("clients list")
         admin("acl check", rules=f"topic read hall/{number}\n")
         admin("publish", topic="hall/1", payload="21.5")
-    wait_until(lambda: audit.read_text().count('"publish"') == 3, "the audit lines", one.text)
+    wait_until(lambda: audit.read_text().count('"publish"') == 3, "the audit lines", broker.text)
     assert [audit.read_text().count(name) for name in ("clients list", "acl check")] == [1, 1]
 
 
@@ -165,9 +166,9 @@ def test_a_certificate_is_uploaded_and_its_ca_is_downloaded(daemon, tmp_path):
     old = authority.issue("old", san="DNS:localhost,DNS:old.example")
     cert = shutil.copy(old.cert, tmp_path / "tls.crt")
     key = shutil.copy(old.key, tmp_path / "tls.key")
-    one = daemon(f"--listener=mqtts://0.0.0.0:{port}?cert={cert}&key={key}", ANY_PORT,
-                 f"--audit.destination={tmp_path / 'audit'}")
-    admin = Admin(one)
+    broker = daemon(f"--listener=mqtts://0.0.0.0:{port}?cert={cert}&key={key}", ANY_PORT,
+                    f"--audit.destination={tmp_path / 'audit'}")
+    admin = Admin(broker)
     row, = admin("tls list")
     assert (row["subject"], row["issuer"], row["names"], row["item"], row["has_ca"]) == (
         "CN=old", "CN=company", ["localhost", "old.example"], f"{port}.cert", False)
@@ -184,7 +185,7 @@ def test_a_certificate_is_uploaded_and_its_ca_is_downloaded(daemon, tmp_path):
     admin.refused("tls set", status=400, cert=str(new.cert), key=str(new.key))
     assert "no longer valid for old.example" in admin.lines("tls set", force=True, **upload(new))
     assert ssl.get_server_certificate(("127.0.0.1", port)) == new.cert.read_text()
-    assert admin("tls ca")["pem"] == ctl_of(one).text("tls", "ca") == authority.pem.read_text()
+    assert admin("tls ca")["pem"] == ctl_of(broker).text("tls", "ca") == authority.pem.read_text()
     audit = tmp_path / "audit"
-    wait_until(lambda: audit.read_text().count("cert_pem") == 3, "the audit lines", one.text)
-    assert new.key.read_text().splitlines()[1] not in admin.seen + audit.read_text() + one.text()
+    wait_until(lambda: audit.read_text().count("cert_pem") == 3, "the audit lines", broker.text)
+    assert new.key.read_text().splitlines()[1] not in admin.seen + audit.read_text() + broker.text()

@@ -62,17 +62,19 @@ def read_everything(browser, role, versions=(1,)):
         if (not reads or command["response"] == "live" or name == "clients top"
                 or ROLES.index(command["role"]) > ROLES.index(role)):
             continue
-        arguments = {one["name"]: VALUES.get(one["name"], "x") for one in command["arguments"]
-                     if one["required"] or (name, one["name"]) == ("explain", "client")}
-        calls = [arguments] + [{"version": one} for one in versions if name == "config history"]
-        responses[name] = json.dumps([browser.call(name, **one) for one in calls])
+        arguments = {argument["name"]: VALUES.get(argument["name"], "x")
+                     for argument in command["arguments"]
+                     if argument["required"] or (name, argument["name"]) == ("explain", "client")}
+        calls = [arguments] + [{"version": version} for version in versions
+                               if name == "config history"]
+        responses[name] = json.dumps([browser.call(name, **call) for call in calls])
     return responses
 
 
 def test_every_role_against_every_command(daemon):
-    one = daemon(ANY_PORT)
-    browsers = {role: with_token(one, role) for role in ROLES}
-    stranger = Browser(http_port(one))
+    broker = daemon(ANY_PORT)
+    browsers = {role: with_token(broker, role) for role in ROLES}
+    stranger = Browser(http_port(broker))
     assert {command["name"]: command["role"] for command in stranger.commands()} == LOWEST_ROLE
     names = all_commands()
     assert names > {*LOWEST_ROLE, "config items", "import lines", "doctor submit", "console"}
@@ -89,10 +91,10 @@ def test_every_role_against_every_command(daemon):
 
 
 def test_a_viewer_sees_no_payload(daemon):
-    one = daemon(ANY_PORT)
-    with one.connected(client_id="device", will=Will("gone", b"planted-will")) as client:
+    broker = daemon(ANY_PORT)
+    with broker.connected(client_id="device", will=Will("gone", b"planted-will")) as client:
         client.publish("state", b"planted-payload", qos=1, retain=True)
-        seen = read_everything(with_token(one, "viewer"), "viewer")
+        seen = read_everything(with_token(broker, "viewer"), "viewer")
     assert "state" in seen["retained list"] and "device" in seen["clients show"]
     assert [name for name, text in seen.items() if "planted" in text] == []
 
@@ -100,13 +102,13 @@ def test_a_viewer_sees_no_payload(daemon):
 def test_no_stored_secret_is_in_a_response_the_audit_trail_or_the_log(daemon, tmp_path):
     cert, key = make_certificate(tmp_path)
     audit, nobody = tmp_path / "audit", f"127.0.0.1:{free_port()}"
-    one = daemon(ANY_PORT, f"--audit.destination={audit}", "--log.level=debug",
-                 f"--listener=mqtts://0.0.0.0:{free_port()}?cert={cert}&key={key}",
-                 f"--alert.webhook=http://{nobody}/planted-webhook",
-                 f"--alert.heartbeat_url=http://{nobody}/planted-heartbeat",
-                 "--alert.smtp_password=planted-smtp")
-    ctl_of(one).text("passwd", "set", "carl", input=b"planted-mqtt\n")
-    linked = linked_browser(one)
+    broker = daemon(ANY_PORT, f"--audit.destination={audit}", "--log.level=debug",
+                    f"--listener=mqtts://0.0.0.0:{free_port()}?cert={cert}&key={key}",
+                    f"--alert.webhook=http://{nobody}/planted-webhook",
+                    f"--alert.heartbeat_url=http://{nobody}/planted-heartbeat",
+                    "--alert.smtp_password=planted-smtp")
+    ctl_of(broker).text("passwd", "set", "carl", input=b"planted-mqtt\n")
+    linked = linked_browser(broker)
     assert linked.call("admin add", name="anna", new_password="planted-first")[0] == 200
     anna = Browser(linked.port)
     assert anna.call("login", user="planted-typo", password="planted-wrong")[0] == 401
@@ -125,7 +127,7 @@ def test_no_stored_secret_is_in_a_response_the_audit_trail_or_the_log(daemon, tm
     seen["bridge set"] = json.dumps(saved)
     seen["config rollback"] = json.dumps(anna.call("config rollback", version=1, dry_run=True))
     wait_until(lambda: "config rollback" in audit.read_text(), "the last line of the audit trail")
-    seen.update({"the audit trail": audit.read_text(), "the log": one.log.read_text()})
+    seen.update({"the audit trail": audit.read_text(), "the log": broker.log.read_text()})
     secrets = ["planted", "$argon2id$v", profile.PASSWORDS.strip().split("$")[-1], token,
                hashlib.sha256(token.encode()).hexdigest(), anna.cookie.partition("=")[2],
                key.read_text().splitlines()[1]]

@@ -17,8 +17,8 @@ from support.wait import wait_until
 
 @pytest.fixture
 def started(daemon):
-    one = daemon()
-    return one, ctl_of(one)
+    broker = daemon()
+    return broker, ctl_of(broker)
 
 
 def await_count(one, name, count):
@@ -52,10 +52,10 @@ def test_only_owner_and_group_may_use_the_socket(started):
 
 
 def test_a_script_that_shuts_down_its_output_gets_the_whole_list(started):
-    one, _ = started
-    with one.connected(5, "press-7"), socket.socket(socket.AF_UNIX) as script:
+    broker, _ = started
+    with broker.connected(5, "press-7"), socket.socket(socket.AF_UNIX) as script:
         script.settimeout(TIMEOUT_S)
-        script.connect(str(one.directory / "admin.sock"))
+        script.connect(str(broker.directory / "admin.sock"))
         script.sendall(b"POST /v1/clients/list HTTP/1.1\r\nContent-Length: 0\r\n\r\n")
         script.shutdown(socket.SHUT_WR)  # As socat does at the end of its input.
         answer = script.makefile("rb").read()
@@ -100,8 +100,8 @@ def test_help_needs_no_broker():
 
 
 def test_a_client_is_listed_shown_and_kicked(started):
-    one, ctl = started
-    client = one.connected(client_id="meter", clean=False, props={"session_expiry": 1000})
+    broker, ctl = started
+    client = broker.connected(client_id="meter", clean=False, props={"session_expiry": 1000})
     assert [row["client"] for row in ctl.rows("clients", "list")] == ["meter"]
     shown = ctl.record("clients", "show", "meter")
     assert shown["protocol"] == "5.0" and shown["session_expiry_s"] == 1000
@@ -122,8 +122,8 @@ def test_a_session_is_deleted(started):
 
 
 def test_subscriptions_are_listed_of_all_and_of_one(started):
-    one, ctl = started
-    clients = {name: one.connected(client_id=name) for name in ("one", "two")}
+    broker, ctl = started
+    clients = {name: broker.connected(client_id=name) for name in ("one", "two")}
     for name, client in clients.items():
         client.subscribe((f"of/{name}", 1))
     assert len(ctl.rows("subscriptions", "list")) == 2
@@ -147,9 +147,9 @@ def test_retained_messages_are_listed_read_and_deleted(started):
 
 
 def test_retained_messages_are_listed_and_deleted_beyond_the_first_page(started):
-    one, ctl = started
+    broker, ctl = started
     count = 2500
-    with one.connected() as client:
+    with broker.connected() as client:
         for number in range(count):
             client.publish(f"a/{number}", "x", 0, retain=True)
         client.publish("b", "x", 1, retain=True)
@@ -203,11 +203,11 @@ def test_subscribe_shows_messages_as_they_come(started, qos):
 
 def test_a_subscription_loses_nothing_of_qos_1(started):
     """More than fit its window: what it has not taken yet waits in its session."""
-    one, ctl = started
+    broker, ctl = started
     stream = ctl.stream("subscribe", "t", "--qos=1")
     try:
-        await_count(one, "subscriptions", 1)
-        publisher = one.connected()
+        await_count(broker, "subscriptions", 1)
+        publisher = broker.connected()
         for number in range(3000):
             publisher.publish("t", str(number), 1)
         rows = [json.loads(stream.stdout.readline()) for _ in range(3000)]
@@ -217,8 +217,8 @@ def test_a_subscription_loses_nothing_of_qos_1(started):
 
 
 def test_a_list_of_many_pages_is_complete(started):
-    one, ctl = started
-    client = one.connected(client_id="many")
+    broker, ctl = started
+    client = broker.connected(client_id="many")
     filters = [f"filter/{number:05}" for number in range(2500)]
     client.subscribe(*filters)
     assert [row["filter"] for row in ctl.rows("subscriptions", "list")] == filters
@@ -226,8 +226,8 @@ def test_a_list_of_many_pages_is_complete(started):
 
 
 def test_a_trace_shows_a_client_until_it_is_stopped(started):
-    one, ctl = started
-    client = one.connected(client_id="watched")
+    broker, ctl = started
+    client = broker.connected(client_id="watched")
     stream = ctl.stream("trace", "client", "watched")
     try:
         wait_until(lambda: client.publish("t", "x", 1) and
@@ -261,13 +261,13 @@ def test_the_level_of_the_log_is_shown_and_set(started):
 
 
 def test_a_stop_ends_the_streams_and_removes_the_socket(daemon):
-    one = daemon()
-    ctl = ctl_of(one)
+    broker = daemon()
+    ctl = ctl_of(broker)
     stream = ctl.stream("subscribe", "#")
-    await_count(one, "subscriptions", 1)
-    one.stop()
+    await_count(broker, "subscriptions", 1)
+    broker.stop()
     assert stream.wait(TIMEOUT_S) == 1
     stream.communicate()
-    assert not (one.directory / "admin.sock").exists()
-    one.start()
-    await_count(one, "connections", 0)
+    assert not (broker.directory / "admin.sock").exists()
+    broker.start()
+    await_count(broker, "connections", 0)

@@ -33,9 +33,9 @@ def node(tmp_path):
 
 
 def test_of_a_pair_in_order_the_doctor_finds_no_error(pair):
-    one = pair()
-    one.await_sync()
-    for each in one.nodes:
+    cluster = pair()
+    cluster.await_sync()
+    for each in cluster.nodes:
         await_finding(each, "clocks", OK, "within a second")
         findings = examine(each)
         for check in ("daemon", "configuration", "data", "secrets", "peer", "pair", "versions",
@@ -55,9 +55,9 @@ def test_two_nodes_of_one_id_are_told_so(node):
 
 def test_a_node_whose_peer_is_itself_is_told_so(node):
     port = free_port()
-    one = node("a", port=port, peer=port)
-    one.await_text("put the other node's there")
-    await_finding(one, "peer", ERROR,
+    broker = node("a", port=port, peer=port)
+    broker.await_text("put the other node's there")
+    await_finding(broker, "peer", ERROR,
                   "is the address of this node: set the address of the other one")
 
 
@@ -119,15 +119,15 @@ def test_a_virtual_address_on_neither_node_is_told(node, tmp_path):
 
 
 def test_a_virtual_address_on_a_node_that_does_not_lead_is_told(node, tmp_path):
-    one = node("a", *vip_options(tmp_path, "127.0.0.1"))
-    await_finding(one, "vip", ERROR, "is here, and this node is not the primary")
-    one.await_text("is on this machine, and this node is not the primary")
+    broker = node("a", *vip_options(tmp_path, "127.0.0.1"))
+    await_finding(broker, "vip", ERROR, "is here, and this node is not the primary")
+    broker.await_text("is on this machine, and this node is not the primary")
 
 
 def test_a_virtual_address_on_both_nodes_is_told(pair, tmp_path):
-    one = pair("--vip.address=127.0.0.1", f"--vip.role_file={tmp_path}/role")
-    one.await_sync()
-    for each in one.nodes:
+    cluster = pair("--vip.address=127.0.0.1", f"--vip.role_file={tmp_path}/role")
+    cluster.await_sync()
+    for each in cluster.nodes:
         await_finding(each, "vip", ERROR, "is on both nodes")
         each.await_text("vip.address is on this machine and on that of")
 

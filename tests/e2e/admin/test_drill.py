@@ -25,18 +25,18 @@ def drill(one, node, *words):
 
 
 def test_a_drill_under_load_ends_as_it_began(pair):
-    one = pair()
-    queue = Queue(one)
-    one.await_sync()
-    with Flow(one, rate=500) as flow:
-        one.tries_both = True
-        one.until(lambda: flow.acknowledged >= LOAD, "traffic")
-        leader = one.primary
-        code, rows, said = drill(one, leader)
-        assert code == 0, f"{said}\n{rows}\n{one.text()}"
+    cluster = pair()
+    queue = Queue(cluster)
+    cluster.await_sync()
+    with Flow(cluster, rate=500) as flow:
+        cluster.tries_both = True
+        cluster.until(lambda: flow.acknowledged >= LOAD, "traffic")
+        leader = cluster.primary
+        code, rows, said = drill(cluster, leader)
+        assert code == 0, f"{said}\n{rows}\n{cluster.text()}"
         wanted = flow.acknowledged + LOAD
-        one.until(lambda: flow.acknowledged >= wanted, "traffic")
-    one.tries_both = False
+        cluster.until(lambda: flow.acknowledged >= wanted, "traffic")
+    cluster.tries_both = False
     assert leader.leads()
     assert "tandemq-drill" not in json.dumps(leader.ask_rows("problems"))
     assert list(rows) == ["before", "switchover", "switched", "switchback", "after", "result"]
@@ -58,14 +58,15 @@ def test_a_drill_under_load_ends_as_it_began(pair):
     gaps = [rows[step]["time without service, ms"] for step in ("switchover", "switchback")]
     assert result["RTO, ms"] == max(gaps)
     assert "the leadership moves to b" in said and "moves back to a" in said
-    queue.expect_all(one, flow)
+    queue.expect_all(cluster, flow)
 
 
 def test_a_drill_is_shown_as_a_table(pair):
-    one = pair()
-    one.await_sync()
-    done = subprocess.run([CTL, f"--socket={one.primary.directory / 'admin.sock'}", "drill",
-                           probes(one)], capture_output=True, text=True, timeout=2 * PAIR_TIMEOUT_S)
+    cluster = pair()
+    cluster.await_sync()
+    done = subprocess.run([CTL, f"--socket={cluster.primary.directory / 'admin.sock'}", "drill",
+                           probes(cluster)], capture_output=True, text=True,
+                          timeout=2 * PAIR_TIMEOUT_S)
     assert done.returncode == 0, done.stderr
     lines = done.stdout.splitlines()
     assert lines[0].split() == ["STEP", "ITEM", "VALUE"]
@@ -73,49 +74,49 @@ def test_a_drill_is_shown_as_a_table(pair):
 
 
 def test_a_drill_is_refused_where_nobody_could_take_over(pair):
-    one = pair()
-    one.await_equal()
-    code, rows, said = drill(one, one.standby)
+    cluster = pair()
+    cluster.await_equal()
+    code, rows, said = drill(cluster, cluster.standby)
     assert code == 1 and not rows and "run the drill on the primary, a" in said
-    one.standby.kill()
-    one.until(lambda: not one.primary.status()["peer"]["connected"], "the link to end")
-    code, rows, said = drill(one, one.primary)
+    cluster.standby.kill()
+    cluster.until(lambda: not cluster.primary.status()["peer"]["connected"], "the link to end")
+    code, rows, said = drill(cluster, cluster.primary)
     assert code == 1 and not rows and "No standby is connected" in said
-    assert one.primary.leads()
-    one.standby.launch()
-    one.await_sync()
+    assert cluster.primary.leads()
+    cluster.standby.launch()
+    cluster.await_sync()
 
 
 def test_a_drill_is_refused_where_no_client_is_served(pair):
-    one = pair()
-    one.await_sync()
-    done = one.primary.ctl("drill", f"--probe=127.0.0.1:{one.standby.port}")
+    cluster = pair()
+    cluster.await_sync()
+    done = cluster.primary.ctl("drill", f"--probe=127.0.0.1:{cluster.standby.port}")
     assert done.returncode == 1 and not done.stdout
-    assert f"no client is served at 127.0.0.1:{one.standby.port}" in done.stderr
-    assert one.primary.ctl("drill", "--probe=nonsense").returncode == 1
-    assert one.primary.ctl("drill", "--timeout=soon").returncode == 2
-    assert one.primary.leads()
+    assert f"no client is served at 127.0.0.1:{cluster.standby.port}" in done.stderr
+    assert cluster.primary.ctl("drill", "--probe=nonsense").returncode == 1
+    assert cluster.primary.ctl("drill", "--timeout=soon").returncode == 2
+    assert cluster.primary.leads()
 
 
 def test_a_drill_without_its_second_half_says_who_leads(pair, proxy):
-    one = pair(peer_ports=proxy.between)
-    one.await_sync()
+    cluster = pair(peer_ports=proxy.between)
+    cluster.await_sync()
     proxy.refusing = True  # The link lasts until the first move, and there is no new one.
-    code, _, said = drill(one, one.primary, "--timeout=2s")
-    assert code == 1 and one.standby.leads()
+    code, _, said = drill(cluster, cluster.primary, "--timeout=2s")
+    assert code == 1 and cluster.standby.leads()
     assert "The drill has failed: the pair was not in sync again" in said and "tandemqctl" in said
     proxy.allow()
-    one.find_primary()
-    one.await_equal()
+    cluster.find_primary()
+    cluster.await_equal()
 
 
 def test_a_drill_waits_for_a_frozen_node_no_longer_than_its_timeout(pair):
-    one = pair()
-    one.await_sync()
-    frozen = one.primary
+    cluster = pair()
+    cluster.await_sync()
+    frozen = cluster.primary
     frozen.pause()
     try:  # Without --timeout it would wait as long as ctl() does.
-        code, _, said = drill(one, frozen, "--timeout=500ms")
+        code, _, said = drill(cluster, frozen, "--timeout=500ms")
     finally:
         frozen.go_on()
     assert code == 1 and "does not respond" in said

@@ -103,18 +103,18 @@ def test_the_first_users_are_used_once(pair, monkeypatch):
 
 
 def test_users_and_rules_need_no_file(daemon, tmp_path):
-    one = daemon(*LOGINS)
-    ctl = ctl_of(one)
-    assert "add a user with 'tandemqctl passwd set NAME'" in one.text()
+    broker = daemon(*LOGINS)
+    ctl = ctl_of(broker)
+    assert "add a user with 'tandemqctl passwd set NAME'" in broker.text()
     ctl.text("passwd", "set", "anna", "--kind=scram", input=b"anna-password")
     (tmp_path / "acl").write_text(OPEN_RULES)
     ctl.text("config", "apply", tmp_path)
-    one.stop()
-    one.log.write_text("")
-    one.start()
-    assert logs_in(one, "anna") and value(one, "auth.acl_file") == "log:acl"
+    broker.stop()
+    broker.log.write_text("")
+    broker.start()
+    assert logs_in(broker, "anna") and value(broker, "auth.acl_file") == "log:acl"
     assert not [words for words in ("no client can connect", "outdated", "is not used", "names no")
-                if words in one.text()]
+                if words in broker.text()]
 
 
 def test_a_rolling_update_changes_and_removes_a_variable(pair, monkeypatch):
@@ -173,15 +173,15 @@ def test_a_managed_certificate_and_managed_bridges(daemon, tmp_path):
     secret, port, there = tmp_path / "secret", free_port(), free_port()
     bridges = write_bridge(tmp_path / "bridges.conf", there, "old out 1")
     mount(secret, crt=old.cert.read_text(), key=old.key.read_text())
-    one = daemon(f"--listener=mqtts://0.0.0.0:{port}?cert={secret}/crt&key={secret}/key",
-                 f"--bridge.file={bridges}", f"--config.managed={port}.cert {port}.key bridges")
-    ctl = ctl_of(one)
+    broker = daemon(f"--listener=mqtts://0.0.0.0:{port}?cert={secret}/crt&key={secret}/key",
+                    f"--bridge.file={bridges}", f"--config.managed={port}.cert {port}.key bridges")
+    ctl = ctl_of(broker)
     assert "config.managed" in ctl.refused("tls", "set", new.cert, new.key)
     assert "config.managed" in ctl.refused("config", "apply", "--bridges", bridges)
-    one.stop()
+    broker.stop()
     mount(secret, crt=new.cert.read_text(), key=new.key.read_text())
     write_bridge(bridges, there, "new out 1")
-    one.start()
-    one.await_text("version 3 is in effect")
+    broker.start()
+    broker.await_text("version 3 is in effect")
     assert ssl.get_server_certificate(("127.0.0.1", port)) == new.cert.read_text()
     assert "topic = new out 1" in ctl.text("bridge", "show", "--settings")

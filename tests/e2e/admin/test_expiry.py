@@ -9,7 +9,7 @@ from support.certificates import PAST, Authority
 from support.ctl import ctl_of
 from support.ports import free_port
 from support.revocations import logged_in
-from support.tls_client import Door
+from support.tls_client import TlsListener
 from support.wait import wait_until
 
 DAY_S = 86400
@@ -32,7 +32,7 @@ def await_problems(broker, kind, count):
 
 
 def test_a_revocation_list_that_expires_is_blamed_and_disconnects_nobody(daemon, tmp_path):
-    listener = Door(tmp_path)
+    listener = TlsListener(tmp_path)
     authority, device = listener.authority, listener.authority.issue("press")
     broker = daemon(listener.asks_clients(crl=authority.crl(days(-6, 1))).option())
     [text] = await_problems(broker, "tls_file_expiring", 1).values()
@@ -53,7 +53,7 @@ def test_a_revocation_list_that_expires_is_blamed_and_disconnects_nobody(daemon,
 
 
 def test_a_missing_list_is_a_problem_before_a_device_needs_it(daemon, tmp_path):
-    listener = Door(tmp_path)
+    listener = TlsListener(tmp_path)
     authority = listener.authority
     twin = Authority(tmp_path / "twin" / authority.directory.name)
     faulty = twin.crl().read_text(), authority.crl(days(1, 9)).read_text()
@@ -73,7 +73,7 @@ def test_a_missing_list_is_a_problem_before_a_device_needs_it(daemon, tmp_path):
 
 @pytest.mark.parametrize("state, lifetime", [("expiring", (-7100, 200)), ("expired", (-9, -1))])
 def test_every_file_is_watched(daemon, tmp_path, state, lifetime):
-    listener = Door(tmp_path).asks_clients()
+    listener = TlsListener(tmp_path).asks_clients()
     old = Authority(tmp_path / "old", listener.authority, days(*lifetime))
     own = listener.authority.issue("own", dates=days(*lifetime))
     for path in (listener.server.cert, listener.authority.pem):
@@ -95,7 +95,7 @@ def test_every_file_is_watched(daemon, tmp_path, state, lifetime):
 
 
 def test_a_device_is_listed_until_its_certificate_is_renewed(daemon, tmp_path):
-    listener = Door(tmp_path).asks_clients()
+    listener = TlsListener(tmp_path).asks_clients()
     old, new = (listener.authority.issue(name, subject="/CN=press", dates=days(*lifetime))
                 for name, lifetime in (("old", (-5, 1)), ("new", (-1, 5))))
     broker = daemon(listener.option())

@@ -18,20 +18,20 @@ def events(rows, name):
 
 
 def test_what_happened_before_a_crash_is_known_after_it(daemon):
-    one = daemon()
-    with one.connected(client_id="c", props={"session_expiry": 1000}) as client:
+    broker = daemon()
+    with broker.connected(client_id="c", props={"session_expiry": 1000}) as client:
         client.subscribe(("t/#", 1))
-        with one.connected() as sender:
+        with broker.connected() as sender:
             sender.publish("t/1", b"x", 1)
             first = client.expect(wire.PUBLISH, topic="t/1")
             client.send(wire.ack(wire.PUBACK, first.packet_id))
             client.ping()  # The PUBACK is read before the next message comes.
             sender.publish("t/2", b"x", 1)
             second = client.expect(wire.PUBLISH, topic="t/2")
-        settle(one)
-        before, _ = explain(ctl_of(one), "c")
-        one.restart()
-    after, sentences = explain(ctl_of(one), "c")
+        settle(broker)
+        before, _ = explain(ctl_of(broker), "c")
+        broker.restart()
+    after, sentences = explain(ctl_of(broker), "c")
     for rows in (before, after):
         assert [row["topic"] for row in events(rows, "PUBLISH out")] == ["t/1", "t/2"]
         assert [row["packet_id"] for row in events(rows, "PUBACK in")] == [first.packet_id]
@@ -43,9 +43,9 @@ def test_what_happened_before_a_crash_is_known_after_it(daemon):
 
 
 def test_a_person_reads_a_table_and_then_sentences(daemon):
-    one = daemon()
-    ctl = ctl_of(one)
-    with one.connected(client_id="c") as client:
+    broker = daemon()
+    ctl = ctl_of(broker)
+    with broker.connected(client_id="c") as client:
         client.subscribe("a")
         text = ctl.text("explain", "c", "--topic=b")
     lines = text.splitlines()
@@ -56,9 +56,9 @@ def test_a_person_reads_a_table_and_then_sentences(daemon):
 
 
 def test_limits_and_times_bound_the_rows(daemon):
-    one = daemon()
-    ctl = ctl_of(one)
-    with one.connected(client_id="c") as client:
+    broker = daemon()
+    ctl = ctl_of(broker)
+    with broker.connected(client_id="c") as client:
         client.subscribe("t")
         for n in range(50):
             client.publish("t", str(n))
@@ -75,23 +75,23 @@ def test_limits_and_times_bound_the_rows(daemon):
 
 
 def test_a_client_that_was_never_here_gets_a_clear_answer(daemon):
-    one = daemon()
-    rows, sentences = explain(ctl_of(one), "nobody")
+    broker = daemon()
+    rows, sentences = explain(ctl_of(broker), "nobody")
     assert rows == []
     assert "it has never connected" in sentences[0]
 
 
 def test_drops_and_topics_are_found_by_time_after_a_restart(daemon):
-    one = daemon("--limits.max_queued_messages=1")
-    ctl = ctl_of(one)
-    with one.connected(client_id="away", props={"session_expiry": 1000}) as client:
+    broker = daemon("--limits.max_queued_messages=1")
+    ctl = ctl_of(broker)
+    with broker.connected(client_id="away", props={"session_expiry": 1000}) as client:
         client.subscribe(("hall/#", 1))
-    wait_until(lambda: one.ask_rows("devices list", state="offline"), "the client to leave")
-    with one.connected(client_id="press") as sender:
+    wait_until(lambda: broker.ask_rows("devices list", state="offline"), "the client to leave")
+    with broker.connected(client_id="press") as sender:
         for topic in ("hall/1", "hall/2", "hall/3"):
             sender.publish(topic, b"x", 1)
-    one.stop()
-    one.start()
+    broker.stop()
+    broker.start()
 
     (drop,) = ctl.rows("drops", "--client=away", "--topic=+/1")
     assert (drop["reason"], drop["topic"], drop["count"]) == ("queue_full", "hall/1", 1)

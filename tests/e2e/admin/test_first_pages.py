@@ -68,4 +68,5 @@ def test_the_commands_that_run_elsewhere_still_do():
 
 def test_readme_creates_a_pair_in_the_order_of_the_tutorial():
     commands = machine_commands(README)
-    assert commands and commands == [one for one in machine_commands(TUTORIAL) if one in commands]
+    assert commands and commands == [command for command in machine_commands(TUTORIAL)
+                                     if command in commands]

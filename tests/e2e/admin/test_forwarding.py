@@ -76,57 +76,57 @@ def start(node, *words):
 
 
 def test_each_command_of_the_table_gives_the_same_result_on_both_nodes(pair):
-    one = pair("--admin.http=127.0.0.1:0")
-    one.await_sync()
-    connection = browser(one.primary)
+    cluster = pair("--admin.http=127.0.0.1:0")
+    cluster.await_sync()
+    connection = browser(cluster.primary)
     connection.request("GET", "/v1/commands")
     table = [command for command in json.loads(connection.getresponse().read())
              if not command["name"].startswith((*ABOUT_ONE_NODE, *ONLY_ONCE))
              and command["response"] != "live"]
     results = {}
-    with one.connected(V5, "device") as client:
+    with cluster.connected(V5, "device") as client:
         client.publish("state", b"on", qos=1, retain=True)
         client.subscribe(("orders", 1))
         for command in table:
             name, arguments = command["name"], required_arguments(command)
-            direct, forwarded = (on_socket(node, name, **arguments) for node in one.nodes)
+            direct, forwarded = (on_socket(node, name, **arguments) for node in cluster.nodes)
             assert comparable(forwarded) == comparable(direct), name
             results[name] = direct
     for name in ("clients list", "clients show", "retained get", "publish", "export", "explain",
                  "acl test", "verify", "bridge list", "topics list"):
         assert results[name][0] == 200, (name, results[name])
-    assert one.standby.status()["role"] == "standby"
-    assert one.standby.ask("log level", level="debug") != one.primary.ask("log level")
+    assert cluster.standby.status()["role"] == "standby"
+    assert cluster.standby.ask("log level", level="debug") != cluster.primary.ask("log level")
 
 
 def test_changes_and_streams_work_on_a_standby_and_the_primary_audits_the_caller(pair, tmp_path):
-    one = pair(own=lambda name: (f"--audit.destination={tmp_path / name}.audit",))
-    one.await_sync()
-    ctl = ctl_of(one.standby)
+    cluster = pair(own=lambda name: (f"--audit.destination={tmp_path / name}.audit",))
+    cluster.await_sync()
+    ctl = ctl_of(cluster.standby)
     ctl.text("publish", "--retain", "state", "on")
-    assert one.primary.ask("retained get", topic="state")["payload"] == "on"
-    line, = one.until(lambda: audited(tmp_path / "a.audit", "publish"), "the audit line")
+    assert cluster.primary.ask("retained get", topic="state")["payload"] == "on"
+    line, = cluster.until(lambda: audited(tmp_path / "a.audit", "publish"), "the audit line")
     assert (line["forwarded_by"], line["uid"], line["result"]) == ("b", os.getuid(), "ok")
     assert "payload" not in line["arguments"]
 
     def is_subscribed():
-        return any("filter" in row for row in one.primary.ask_rows("subscriptions list"))
+        return any("filter" in row for row in cluster.primary.ask_rows("subscriptions list"))
 
     stream = ctl.stream("subscribe", "state")
     try:
         assert json.loads(stream.stdout.readline())["payload"] == "on"
-        ctl_of(one.primary).text("publish", "state", "off")
+        ctl_of(cluster.primary).text("publish", "state", "off")
         assert json.loads(stream.stdout.readline())["payload"] == "off"
         assert is_subscribed()
     finally:
         end(stream)
-    one.until(lambda: not is_subscribed(), "the subscription to end with its reader")
+    cluster.until(lambda: not is_subscribed(), "the subscription to end with its reader")
 
     (tmp_path / "export").write_text(ctl.text("export", "--retained-only"))
     ctl.text("retained", "delete", "state")
-    assert one.primary.ask("retained get", topic="state") is None
+    assert cluster.primary.ask("retained get", topic="state") is None
     ctl.text("import", str(tmp_path / "export"))
-    assert one.primary.ask("retained get", topic="state")["payload"] == "on"
+    assert cluster.primary.ask("retained get", topic="state")["payload"] == "on"
 
     file = write_bridge(tmp_path / "bridges.conf", free_port(), "a out 1")
     assert "bridges: added west" in ctl.text("config", "apply", "--bridges", str(file))
@@ -134,64 +134,65 @@ def test_changes_and_streams_work_on_a_standby_and_the_primary_audits_the_caller
 
 
 def test_a_console_on_the_standby_has_no_more_rights_than_on_the_primary(pair, tmp_path):
-    one = pair("--admin.http=127.0.0.1:0",
-               own=lambda name: (f"--audit.destination={tmp_path / name}.audit",))
-    one.await_sync()
-    viewer = linked_browser(one.standby, "--read-only").call
-    admin = linked_browser(one.standby).call
+    cluster = pair("--admin.http=127.0.0.1:0",
+                   own=lambda name: (f"--audit.destination={tmp_path / name}.audit",))
+    cluster.await_sync()
+    viewer = linked_browser(cluster.standby, "--read-only").call
+    admin = linked_browser(cluster.standby).call
     assert viewer("clients list")[0] == 200
     assert viewer("publish", topic="t", payload="x")[0] == 403
     assert viewer("retained get", topic="t")[0] == 403
     assert admin("bridge apply", file="f", text="")[0] == 403
     assert admin("publish", topic="t", payload="x")[0] == 200
-    line, = one.until(lambda: audited(tmp_path / "a.audit", "publish"), "the audit line")
+    line, = cluster.until(lambda: audited(tmp_path / "a.audit", "publish"), "the audit line")
     assert (line["forwarded_by"], line["via"]) == ("b", "console") and line["user"]
     assert line["role"] == "admin"
 
 
 def test_a_failover_during_a_command_leaves_its_outcome_unknown(pair, proxy):
-    one = pair(peer_ports=proxy.between)
-    one.await_sync()
-    standby = one.standby
+    cluster = pair(peer_ports=proxy.between)
+    cluster.await_sync()
+    standby = cluster.standby
     ctl_of(standby).text("publish", "--retain", "state", "on")
     stream = start(standby, "subscribe", "state")
     assert "on" in stream.stdout.readline()
     proxy.to["b"].stall()  # The request arrives, and its answer does not.
     change = start(standby, "publish", "--retain", "lost", "x")
-    one.until(lambda: one.primary.ask("retained get", topic="lost"), "the request to arrive")
-    one.kill()
+    cluster.until(lambda: cluster.primary.ask("retained get", topic="lost"),
+                  "the request to arrive")
+    cluster.kill()
     proxy.cut()
     for process in (change, stream):
         assert "its outcome is unknown" in process.communicate(timeout=TIMEOUT_S)[1]
         assert process.returncode == 1
     assert "was not run: it needs the primary" in ctl_of(standby).refused("clients", "list")
     proxy.to["b"].resume()
-    one.promote(standby, "--force")
+    cluster.promote(standby, "--force")
     assert ctl_of(standby).record("retained", "get", "state")["payload"] == "on"
 
 
 def test_acknowledgements_pass_a_large_request_on_a_slow_link(pair, proxy, tmp_path):
-    one = pair(peer_ports=proxy.between)
-    one.await_sync()
+    cluster = pair(peer_ports=proxy.between)
+    cluster.await_sync()
     (tmp_path / "large").write_bytes(b"x" * (8 << 20))
     to_primary = proxy.to["a"]
     to_primary.bytes_per_s = 200_000
     before = to_primary.passed
-    large = start(one.standby, "publish", "large", f"--file={tmp_path / 'large'}")
-    one.until(lambda: to_primary.passed > before + 100_000, "the request to be under way")
-    with one.connected() as client:
+    large = start(cluster.standby, "publish", "large", f"--file={tmp_path / 'large'}")
+    cluster.until(lambda: to_primary.passed > before + 100_000, "the request to be under way")
+    with cluster.connected() as client:
         client.publish("state", b"on", qos=1, retain=True)  # Waits for the standby.
-    assert one.standby.ask("retained get", topic="state")["payload"] == "on"
+    assert cluster.standby.ask("retained get", topic="state")["payload"] == "on"
     assert to_primary.passed - before < 4 << 20 and large.poll() is None
     to_primary.bytes_per_s = 0
     errors = large.communicate(timeout=TIMEOUT_S)[1]
     assert large.returncode == 0, errors
-    assert one.in_sync()
+    assert cluster.in_sync()
 
 
 def test_a_follower_forwards_nothing(tmp_path):
-    with Sites(tmp_path) as one:
-        one.await_equal()
-        refusal = ctl_of(one.far).refused("publish", "--retain", "state", "on")
+    with Sites(tmp_path) as sites:
+        sites.await_equal()
+        refusal = ctl_of(sites.far).refused("publish", "--retain", "state", "on")
         assert "Run the command on the primary" in refusal
-        assert one.pair.primary.ask("retained get", topic="state") is None
+        assert sites.pair.primary.ask("retained get", topic="state") is None

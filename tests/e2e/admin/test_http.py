@@ -44,9 +44,9 @@ def shape(thing):
 
 @pytest.fixture
 def alone(daemon):
-    one = daemon(ANY_PORT)
-    http_port(one)
-    return one
+    broker = daemon(ANY_PORT)
+    http_port(broker)
+    return broker
 
 
 def test_a_node_alone_is_alive_ready_and_primary(alone):
@@ -179,14 +179,14 @@ def test_a_process_that_hangs_is_not_alive(pair, tmp_path):
 def test_a_certificate_that_is_slow_to_read_does_not_hold_up_the_core(daemon, tmp_path):
     """A pipe in its place is read until the test closes it."""
     server, pipe = Authority(tmp_path / "authority").issue("server"), tmp_path / "pipe"
-    one = daemon(ANY_PORT, f"--listener=mqtts://127.0.0.1:0?cert={server.cert}&key={server.key}")
+    broker = daemon(ANY_PORT, f"--listener=mqtts://127.0.0.1:0?cert={server.cert}&key={server.key}")
     os.mkfifo(pipe)
     server.cert.unlink()
     os.link(pipe, server.cert)
-    reload = ctl_of(one).stream("config", "reload")
+    reload = ctl_of(broker).stream("config", "reload")
     try:
         with open(server.cert, "wb"):  # Returns when the daemon opens the pipe.
-            assert codes(one) == [200, 200, 200]
+            assert codes(broker) == [200, 200, 200]
     finally:
         wait_until(lambda: let_go(server.cert) or reload.poll() is not None, "the end of the reload")
         reload.communicate(timeout=TIMEOUT_S)
@@ -194,7 +194,7 @@ def test_a_certificate_that_is_slow_to_read_does_not_hold_up_the_core(daemon, tm
     # After a reload the daemon reads its files once more, and could not stop while it waits for the
     # pipe. The same thread then runs this command.
     server.cert.unlink()
-    history = ctl_of(one).stream("config", "history")
+    history = ctl_of(broker).stream("config", "history")
     wait_until(lambda: let_go(pipe) or history.poll() is not None, "the last read")
     history.communicate(timeout=TIMEOUT_S)
 
@@ -216,27 +216,27 @@ def test_a_port_that_is_taken_is_one_line_that_names_the_key(tmp_path):
 
 def test_a_restart_keeps_the_port(daemon):
     port = free_port()
-    one = daemon(f"--admin.http=127.0.0.1:{port}")
-    assert http_port(one) == port
+    broker = daemon(f"--admin.http=127.0.0.1:{port}")
+    assert http_port(broker) == port
     for _ in range(3):
-        codes(one)
-        one.restart()
-    assert codes(one) == [200, 200, 200]
+        codes(broker)
+        broker.restart()
+    assert codes(broker) == [200, 200, 200]
 
 
 def test_in_a_pair_only_the_primary_is_primary_and_that_swaps(pair):
-    one = pair(ANY_PORT)
-    one.await_equal()
+    cluster = pair(ANY_PORT)
+    cluster.await_equal()
     for _ in range(2):
-        assert codes(one.primary) == [200, 200, 200]
-        assert codes(one.standby) == [200, 200, 503]
-        assert health(one.primary, "ready")[1]["role"] == "primary"
-        assert health(one.standby, "ready")[1]["role"] == "standby"
-        old, new = one.primary, one.standby
-        one.switch_over(old)
-        assert one.primary is new
-        one.await_sync()
-        one.until(lambda: is_served(old), "the new life of the old primary")
+        assert codes(cluster.primary) == [200, 200, 200]
+        assert codes(cluster.standby) == [200, 200, 503]
+        assert health(cluster.primary, "ready")[1]["role"] == "primary"
+        assert health(cluster.standby, "ready")[1]["role"] == "standby"
+        old, new = cluster.primary, cluster.standby
+        cluster.switch_over(old)
+        assert cluster.primary is new
+        cluster.await_sync()
+        cluster.until(lambda: is_served(old), "the new life of the old primary")
 
 
 def is_served(node):
@@ -247,25 +247,25 @@ def is_served(node):
 
 
 def test_a_standby_without_its_primary_is_alive_and_not_ready(pair):
-    one = pair(ANY_PORT)
-    one.await_equal()
-    one.primary.kill()
-    one.until(lambda: codes(one.standby) == [200, 503, 503], "the standby to be not ready")
-    assert "no connection" in health(one.standby, "ready")[1]["reason"]
-    one.promote(one.standby)
-    assert codes(one.primary) == [200, 200, 200]
-    assert "it is not connected" in health(one.primary, "ready")[1]["reason"]
+    cluster = pair(ANY_PORT)
+    cluster.await_equal()
+    cluster.primary.kill()
+    cluster.until(lambda: codes(cluster.standby) == [200, 503, 503], "the standby to be not ready")
+    assert "no connection" in health(cluster.standby, "ready")[1]["reason"]
+    cluster.promote(cluster.standby)
+    assert codes(cluster.primary) == [200, 200, 200]
+    assert "it is not connected" in health(cluster.primary, "ready")[1]["reason"]
 
 
 def test_both_nodes_of_a_pair_tell_of_the_replication(pair):
     began = time.monotonic()
-    one = pair(ANY_PORT)
-    one.await_equal()
-    with one.connected() as client:
+    cluster = pair(ANY_PORT)
+    cluster.await_equal()
+    with cluster.connected() as client:
         client.publish("t", "x", 1, retain=True)
         client.disconnect()
-    one.await_equal()
-    primary, standby = metrics(one.primary), metrics(one.standby)
+    cluster.await_equal()
+    primary, standby = metrics(cluster.primary), metrics(cluster.standby)
     for seen, role in ((primary, "primary"), (standby, "standby")):
         assert value(seen, "tandemq_role", role=role) == 1
         assert sum(seen["tandemq_role"].samples.values()) == 1
@@ -280,46 +280,46 @@ def test_both_nodes_of_a_pair_tell_of_the_replication(pair):
     assert 0 <= value(primary, "tandemq_replication_lag_seconds") < time.monotonic() - began
     assert "tandemq_replication_lag_seconds" not in standby
     assert "tandemq_retained_messages" in primary and "tandemq_retained_messages" not in standby
-    for node in one.nodes:
+    for node in cluster.nodes:
         # The status may gain a key such as "last_takeover" between the two calls.
-        one.until(lambda n=node: shape(json.loads(ask(n, "/status")[1])) == shape(n.status()),
-                  "/status to have the shape of 'tandemqctl status'")
+        cluster.until(lambda n=node: shape(json.loads(ask(n, "/status")[1])) == shape(n.status()),
+                      "/status to have the shape of 'tandemqctl status'")
         subprocess.run([TOOLS / "promtool", "check", "metrics"], input=ask(node, "/metrics")[1],
                        text=True, check=True)
 
 
 @pytest.mark.on_disk
 def test_a_standby_times_its_disk_too(pair):
-    one = pair(ANY_PORT, mode="flushed")
-    one.await_equal()
-    before = value(metrics(one.standby), "tandemq_fsync_duration_seconds", "_count")
-    with one.connected() as client:
+    cluster = pair(ANY_PORT, mode="flushed")
+    cluster.await_equal()
+    before = value(metrics(cluster.standby), "tandemq_fsync_duration_seconds", "_count")
+    with cluster.connected() as client:
         for number in range(20):
             client.publish("t", str(number), 1, retain=True)
-    seen = metrics(one.standby)
+    seen = metrics(cluster.standby)
     assert value(seen, "tandemq_fsync_duration_seconds", "_count") > before
     assert value(seen, "tandemq_fsync_records", "_sum") >= 20
     assert value(seen, "tandemq_commit_duration_seconds", "_count") == 0  # Nobody waits there.
 
 
-def test_changes_of_the_role_are_counted_over_all_lives_of_a_process(pair):
-    one = pair(ANY_PORT)
-    one.await_equal()
+def test_changes_of_the_role_are_counted_over_all_runs_of_a_process(pair):
+    cluster = pair(ANY_PORT)
+    cluster.await_equal()
 
     def counted(node):
         seen = metrics(node)
         return value(seen, "tandemq_failovers_total"), value(seen, "tandemq_role_changes_total")
 
-    old, new = one.primary, one.standby
+    old, new = cluster.primary, cluster.standby
     assert counted(old)[0] == 1 and counted(new)[0] == 0
     changes = counted(old)[1]
-    one.switch_over(old)
-    one.await_sync()
-    one.until(lambda: is_served(old), "the new life of the old primary")
+    cluster.switch_over(old)
+    cluster.await_sync()
+    cluster.until(lambda: is_served(old), "the new life of the old primary")
     assert counted(new)[0] == 1
     assert counted(old)[0] == 1 and counted(old)[1] > changes
-    one.switch_over(new)
-    one.await_sync()
+    cluster.switch_over(new)
+    cluster.await_sync()
     assert counted(old)[0] == 2
 
 
@@ -345,11 +345,11 @@ def test_beyond_loopback_a_token_is_needed(daemon, tmp_path):
     with pytest.raises(AssertionError, match="its first line has 5 bytes, expected 16 or more"):
         daemon("--admin.http=0.0.0.0:0", f"--admin.http_token_file={path}")
     path.write_text("0123456789abcdef\n")
-    one = daemon("--admin.http=0.0.0.0:0", f"--admin.http_token_file={path}")
-    assert ask(one, "/metrics")[0] == ask(one, "/status")[0] == 401
-    assert codes(one) == [200, 200, 200]
-    connection = http.client.HTTPConnection("127.0.0.1", http_port(one), timeout=TIMEOUT_S)
+    broker = daemon("--admin.http=0.0.0.0:0", f"--admin.http_token_file={path}")
+    assert ask(broker, "/metrics")[0] == ask(broker, "/status")[0] == 401
+    assert codes(broker) == [200, 200, 200]
+    connection = http.client.HTTPConnection("127.0.0.1", http_port(broker), timeout=TIMEOUT_S)
     connection.request("GET", "/metrics", headers={"Authorization": "Bearer 0123456789abcdef"})
     assert connection.getresponse().status == 200
     connection.close()
-    assert "0123456789abcdef" not in one.text()
+    assert "0123456789abcdef" not in broker.text()

@@ -49,9 +49,9 @@ def test_a_broker_that_serves_already_gives_clients_what_has_waited(daemon, mosq
         sender.publish("t", b"waits", 1)
         sender.publish("kept", b"old", 1, retain=True)
     old.stop()
-    one = daemon()
-    ctl = Ctl(one.directory / "admin.sock")
-    with resume(one, wire.V311, "early", present=False) as early, one.connected() as sender:
+    broker = daemon()
+    ctl = Ctl(broker.directory / "admin.sock")
+    with resume(broker, wire.V311, "early", present=False) as early, broker.connected() as sender:
         sender.publish("kept", b"new", 1, retain=True)
         for _ in range(2):
             done = ctl.run("import", "mosquitto", f"--db={old.directory / 'mosquitto.db'}")
@@ -60,7 +60,7 @@ def test_a_broker_that_serves_already_gives_clients_what_has_waited(daemon, mosq
         early.expect_silence()
         early.subscribe(("kept", 1))
         early.take("new", retain=True)
-    with resume(one, wire.V311, "late") as late:
+    with resume(broker, wire.V311, "late") as late:
         late.take("waits", qos=1)
         late.expect_silence()
 
@@ -81,18 +81,18 @@ def test_clients_go_on(daemon, mosquitto, version):
         flying.expect(wire.PUBREL, packet_id=ids[0])
         sender.publish("kept", b"r", 1, 4, retain=True)
     old.stop()
-    one = daemon()
-    ctl = Ctl(one.directory / "admin.sock")
+    broker = daemon()
+    ctl = Ctl(broker.directory / "admin.sock")
     done = ctl.run("import", "mosquitto", f"--db={old.directory / 'mosquitto.db'}")
     assert done.returncode == 0, done.stderr
     assert b"holds no wills" in done.stderr
-    with resume(one, version, "away") as away:
+    with resume(broker, version, "away") as away:
         for n, qos in ((1, 2), (2, 2), (3, 1)):
             away.take(str(n), qos=qos)
         away.expect_silence()
         away.subscribe(("kept", 1))
         away.take("r", retain=True)
-    with resume(one, version, "flying") as flying:
+    with resume(broker, version, "flying") as flying:
         flying.expect(wire.PUBREL, packet_id=ids[0])
         flying.send(wire.ack(wire.PUBCOMP, ids[0]))
         for n, qos in ((2, 2), (3, 1)):
@@ -130,21 +130,21 @@ def test_the_translated_configuration_serves_its_users_and_their_rights(daemon, 
     assert f"listener = mqtt://127.0.0.1:{old.port}" in conf.read_text()
     assert subprocess.run([DAEMON, *CHECK_CONFIG, f"--config={conf}"]).returncode == 0
 
-    one = daemon(f"--config={conf}")
-    ctl = Ctl(one.directory / "admin.sock")
+    broker = daemon(f"--config={conf}")
+    ctl = Ctl(broker.directory / "admin.sock")
     done = ctl.run("import", "mosquitto", f"--conf={old.conf}")
     assert done.returncode == 0, done.stderr
-    with Client(one.port, wire.V311) as stranger:
+    with Client(broker.port, wire.V311) as stranger:
         stranger.connect("stranger", reason=5, login=None)
-    with Client(one.port, wire.V311) as ann:
+    with Client(broker.port, wire.V311) as ann:
         assert ann.connect("ann-1", clean=False, **login).session_present
         ann.take("x", topic="own/t", qos=1)
-        with one.connected(wire.V311, "ann-2", **login) as sender:
+        with broker.connected(wire.V311, "ann-2", **login) as sender:
             sender.publish("own/t", b"y", 1)
             ann.take("y")
             sender.publish("other", b"z", 1)
         ann.expect_silence("own/")
-        assert "published to 'other'" in one.text()
+        assert "published to 'other'" in broker.text()
 
 
 @pytest.mark.once

@@ -41,9 +41,9 @@ def test_the_file_is_valid_openapi():
 
 
 def test_the_daemon_serves_the_file_without_a_login(daemon):
-    one = daemon(ANY_PORT)
-    assert ask(one, "/v1/openapi.json") == (200, openapi.FILE.read_text())
-    listed = json.loads(ask(one, "/v1/commands")[1])
+    broker = daemon(ANY_PORT)
+    assert ask(broker, "/v1/openapi.json") == (200, openapi.FILE.read_text())
+    listed = json.loads(ask(broker, "/v1/commands")[1])
     assert {"/v1/" + command["name"].replace(" ", "/") for command in listed} == {
         path for path, item in openapi.document()["paths"].items()
         if "x-role" in item.get("post", {})}
@@ -67,13 +67,13 @@ def test_the_check_names_the_field_that_differs(command, row, expected):
 
 
 def test_the_check_sees_http_the_admin_socket_and_tandemqctl(daemon, monkeypatch):
-    one = daemon(ANY_PORT)
+    broker = daemon(ANY_PORT)
     monkeypatch.delenv("OPENAPI_MISMATCHES", raising=False)
     monkeypatch.setattr(openapi, "valid_lines", set())
     monkeypatch.setattr(openapi, "differences", lambda *_: ["seen"])
-    ask(one, "/v1/commands")
-    one.ask_rows("problems")
-    ctl_of(one).record("store", "info")
+    ask(broker, "/v1/commands")
+    broker.ask_rows("problems")
+    ctl_of(broker).record("store", "info")
     assert openapi.take_report("a test").splitlines()[1:] == [
         "GET /v1/commands 200: seen", "POST /v1/problems 200: seen",
         "POST /v1/store/info 200: seen"]

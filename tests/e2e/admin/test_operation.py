@@ -24,18 +24,18 @@ NO_CONNECT_TIMEOUT = "--limits.connect_timeout_ms=600000"
 def test_a_reload_takes_what_it_can_and_names_what_it_cannot(daemon, tmp_path):
     path = tmp_path / "tandemq.conf"
     path.write_text("limits.max_packet_size = 5000\nnode.id = first\n")
-    one = daemon(f"--config={path}")
-    with one.connected() as before:
+    broker = daemon(f"--config={path}")
+    with broker.connected() as before:
         path.write_text("limits.max_packet_size = 1000\nnode.id = second\n")
-        hang_up(one, "users and rights were read again")
-        text = one.text()
+        hang_up(broker, "users and rights were read again")
+        text = broker.text()
         assert "limits.max_packet_size: '5000' to '1000', in effect" in text
         assert "node.id: 'first' to 'second', needs a restart" in text
-        with one.client() as client:
+        with broker.client() as client:
             assert client.connect().props["max_packet_size"] == 1000
         before.send(wire.publish("t", b"x" * 2000))
         before.expect_refusal(0x95)
-    assert ctl_of(one).record("status")["node"] == "first"
+    assert ctl_of(broker).record("status")["node"] == "first"
 
 
 @pytest.mark.parametrize("text, complaint", [
@@ -48,24 +48,25 @@ def test_a_reload_takes_what_it_can_and_names_what_it_cannot(daemon, tmp_path):
 def test_a_bad_file_leaves_the_running_settings(daemon, tmp_path, text, complaint):
     path = tmp_path / "tandemq.conf"
     path.write_text("limits.max_packet_size = 5000\n")
-    one = daemon(f"--config={path}", profile.OPEN)  # The profile would override the password file.
+    # The profile would override the password file.
+    broker = daemon(f"--config={path}", profile.OPEN)
     path.unlink() if text is None else path.write_text("log.level = debug\n" + text)
-    hang_up(one, "Nothing was changed")
-    line = one.text().split("Nothing was changed", 1)[1]
+    hang_up(broker, "Nothing was changed")
+    line = broker.text().split("Nothing was changed", 1)[1]
     assert complaint in line or complaint == "line 1" and ":2" in line, line
-    assert ctl_of(one).record("log", "level") == {"level": "info"}
-    with one.client() as client:
+    assert ctl_of(broker).record("log", "level") == {"level": "info"}
+    with broker.client() as client:
         assert client.connect().props["max_packet_size"] == 5000
 
 
 def test_a_reload_can_stop_and_start_the_topics_of_sys(daemon, tmp_path):
     path = tmp_path / "tandemq.conf"
     path.write_text("mqtt.sys_interval_s = 1\n")
-    one = daemon(f"--config={path}")
+    broker = daemon(f"--config={path}")
     for interval_s, comes in ((0, False), (1, True)):
         path.write_text(f"mqtt.sys_interval_s = {interval_s}\n")
-        hang_up(one, "users and rights were read again")
-        with one.connected() as client:
+        hang_up(broker, "users and rights were read again")
+        with broker.connected() as client:
             client.subscribe("$SYS/broker/uptime")
             if comes:
                 first = client.take().payload
@@ -109,20 +110,20 @@ def test_a_wrong_configuration_does_not_start(tmp_path):
 def test_ipv6(daemon, version):
     require(IPV6)
     port = free_port()
-    one = daemon(f"--listener=mqtt://[::1]:{port}")
-    one.await_text(f"listening on mqtt://[::1]:{port}")
+    broker = daemon(f"--listener=mqtt://[::1]:{port}")
+    broker.await_text(f"listening on mqtt://[::1]:{port}")
     with Client(port, version, "::1") as client:
         client.connect()
-        (row,) = ctl_of(one).rows("clients", "list")
+        (row,) = ctl_of(broker).rows("clients", "list")
         assert row["address"].startswith("[::1]:")
 
 
 @rule("clients on two listeners meet")
 def test_two_listeners(daemon, version):
     port, topic = free_port(), unique("two")
-    one = daemon(f"--listener=mqtt://127.0.0.1:{port}")
-    one.await_text(f"listening on mqtt://127.0.0.1:{port}")
-    with one.connected(version) as receiver, Client(port, version) as sender:
+    broker = daemon(f"--listener=mqtt://127.0.0.1:{port}")
+    broker.await_text(f"listening on mqtt://127.0.0.1:{port}")
+    with broker.connected(version) as receiver, Client(port, version) as sender:
         receiver.subscribe(topic)
         sender.connect()
         sender.publish(topic, b"x")
@@ -130,22 +131,22 @@ def test_two_listeners(daemon, version):
 
 
 def test_port_0_is_told_in_the_log(daemon):
-    one = daemon("--listener=mqtt://127.0.0.1:0")
+    broker = daemon("--listener=mqtt://127.0.0.1:0")
 
     def ports():
-        lines = [line for line in one.text().splitlines() if "listening on mqtt" in line]
+        lines = [line for line in broker.text().splitlines() if "listening on mqtt" in line]
         return {int(line.rsplit(":", 1)[1]) for line in lines}
 
-    wait_until(lambda: len(ports()) == 2, "both ports in the log", one.text)
-    (other,) = ports() - {one.port}
+    wait_until(lambda: len(ports()) == 2, "both ports in the log", broker.text)
+    (other,) = ports() - {broker.port}
     with Client(other) as client:
         client.connect()
 
 
 def test_status_shows_a_port_on_two_addresses_once(daemon):
     port = free_port()
-    one = daemon(f"--listener=mqtt://127.0.0.1:{port}", f"--listener=mqtt://127.0.0.2:{port}")
-    assert one.ask("status")["listeners"].split(", ").count(f"mqtt on port {port}") == 1
+    broker = daemon(f"--listener=mqtt://127.0.0.1:{port}", f"--listener=mqtt://127.0.0.2:{port}")
+    assert broker.ask("status")["listeners"].split(", ").count(f"mqtt on port {port}") == 1
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "[::1]", "localhost"])
@@ -185,26 +186,26 @@ def await_end(one):
 @rule("a node that stops sends DISCONNECT only if it has a Server Reference")
 @pytest.mark.parametrize("reference", ["", "pair.example:1883"])
 def test_goodbye(daemon, version, reference):
-    one = daemon(*([f"--mqtt.server_reference={reference}"] if reference else []))
-    with one.connected(version) as client:
-        one.process.terminate()
+    broker = daemon(*([f"--mqtt.server_reference={reference}"] if reference else []))
+    with broker.connected(version) as client:
+        broker.process.terminate()
         if version == V5 and reference:
             packet = client.expect(wire.DISCONNECT, reason=0x9C)
             assert packet.props.get("server_reference", "") == reference
         client.expect_closed()
-    await_end(one)
+    await_end(broker)
 
 
 @rule("a stop does not depend on clients that do not close")
 @pytest.mark.also_without_net_threads
 def test_stop_is_bounded(daemon, version):
     """tests/bench/stop.py measures how long it takes."""
-    one = daemon(NO_CONNECT_TIMEOUT)
-    clients = [one.connected(version) for _ in range(5)]
-    with one.client(version) as silent:
-        wait_until(lambda: one.ask("status")["connections"] == 6, "six connections")
-        one.process.terminate()
-        await_end(one)
+    broker = daemon(NO_CONNECT_TIMEOUT)
+    clients = [broker.connected(version) for _ in range(5)]
+    with broker.client(version) as silent:
+        wait_until(lambda: broker.ask("status")["connections"] == 6, "six connections")
+        broker.process.terminate()
+        await_end(broker)
         silent.expect_closed()
     for client in clients:
         with client:
@@ -213,10 +214,10 @@ def test_stop_is_bounded(daemon, version):
 
 @rule("a client that sends DISCONNECT and does not close is closed by the broker")
 def test_disconnect_without_close(daemon, version):
-    one = daemon()
-    with one.connected(version) as client:
+    broker = daemon()
+    with broker.connected(version) as client:
         client.disconnect()
-        wait_until(lambda: one.ask("status")["connections"] == 0, "the end of the connection")
+        wait_until(lambda: broker.ask("status")["connections"] == 0, "the end of the connection")
         # Whoever writes now to a socket that the broker has really closed is told so.
         with pytest.raises(ConnectionError):
             wait_until(lambda: client.send(wire.pingreq()), "a write to fail")
@@ -224,13 +225,14 @@ def test_disconnect_without_close(daemon, version):
 
 @rule("a will is not published when the node stops in order")
 def test_no_will_at_stop(daemon, version):
-    one, topic = daemon(), unique("will")
-    with one.connected(version) as watcher, one.connected(version, will=wire.Will(topic)) as dying:
+    broker, topic = daemon(), unique("will")
+    with broker.connected(version) as watcher, \
+            broker.connected(version, will=wire.Will(topic)) as dying:
         watcher.subscribe(topic)
-        one.process.terminate()
+        broker.process.terminate()
         watcher.expect_closed()
         dying.drop()
-    await_end(one)
+    await_end(broker)
 
 
 # --- connections
@@ -239,17 +241,17 @@ def test_no_will_at_stop(daemon, version):
 @rule("who does not send a CONNECT in time is closed, and nobody else")
 @pytest.mark.parametrize("size", [0, 1, 10])
 def test_connect_timeout(daemon, version, size):
-    one, lenient = daemon("--limits.connect_timeout_ms=300"), daemon(NO_CONNECT_TIMEOUT)
+    broker, lenient = daemon("--limits.connect_timeout_ms=300"), daemon(NO_CONNECT_TIMEOUT)
 
     def connect_in_time():
         """On a busy machine this CONNECT may be late, too."""
-        client = one.client(version)
+        client = broker.client(version)
         client.send(wire.connect(unique("served"), version))
         return client if client.receive() else client.drop()
 
     with wait_until(connect_in_time, "a CONNACK") as served, lenient.client(version) as earlier:
         started = time.monotonic()
-        with one.client(version) as silent:
+        with broker.client(version) as silent:
             silent.send(wire.connect(unique("silent"), version)[:size])
             silent.expect_closed()
         assert time.monotonic() - started > 0.2
@@ -279,8 +281,8 @@ def test_payload_format(broker, version, payload):
 
 @rule("the payload is not looked at if mqtt.check_payload_format is off", NEW)
 def test_payload_format_off(daemon, version):
-    one = daemon("--mqtt.check_payload_format=false")
-    with one.connected() as client:
+    broker = daemon("--mqtt.check_payload_format=false")
+    with broker.connected() as client:
         client.subscribe("t")
         client.send(wire.publish("t", b"\xff", 0, props={"payload_format": 1}))
         client.take(b"\xff")

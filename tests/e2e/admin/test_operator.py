@@ -24,38 +24,39 @@ def steps(node):
 
 
 def test_the_status_says_why_a_node_has_its_role_and_what_it_would_do(pair):
-    one = pair(policy="heartbeat")
-    one.await_sync()
-    one.until(lambda: [role_of(node) for node in one.nodes] == ["paired", "insync"], "a pair")
-    primary = one.primary.status()["failover"]
+    cluster = pair(policy="heartbeat")
+    cluster.await_sync()
+    cluster.until(lambda: [role_of(node) for node in cluster.nodes] == ["paired", "insync"],
+                  "a pair")
+    primary = cluster.primary.status()["failover"]
     assert primary["event"] == "standby caught up" and primary["reason"]
     assert primary["since"] <= time.time() * 1000 + 1000
     assert primary["serves_if_peer_dies"]
     assert primary["if_peer_dies"].startswith("continues alone: at once if only its process dies")
-    standby = one.standby.status()["failover"]
+    standby = cluster.standby.status()["failover"]
     assert standby["role"] == "insync" and standby["event"] == "in sync"
     assert standby["if_peer_dies"].startswith("takes over: at once if only its process dies")
-    text = subprocess.run([CTL, f"--socket={one.standby.directory / 'admin.sock'}", "status"],
+    text = subprocess.run([CTL, f"--socket={cluster.standby.directory / 'admin.sock'}", "status"],
                           capture_output=True, text=True, timeout=PAIR_TIMEOUT_S).stdout
     assert "fails, this node takes over" in text
 
 
 def test_a_pair_that_waits_for_its_operator_says_so(pair):
-    one = pair()
-    one.await_sync()
-    one.until(lambda: role_of(one.standby) == "insync", "the standby's role")
-    standby = one.standby.status()["failover"]
+    cluster = pair()
+    cluster.await_sync()
+    cluster.until(lambda: role_of(cluster.standby) == "insync", "the standby's role")
+    standby = cluster.standby.status()["failover"]
     assert not standby["serves_if_peer_dies"] and "tandemqctl promote" in standby["if_peer_dies"]
 
 
-def test_events_are_kept_across_lives_and_restarts(pair):
-    one = pair(policy="heartbeat")
-    one.until(lambda: role_of(one.standby) == "insync", "the standby to be in sync")
-    old, new = one.primary, one.standby
-    one.kill()
-    one.await_takeover()
+def test_events_are_kept_across_runs_and_restarts(pair):
+    cluster = pair(policy="heartbeat")
+    cluster.until(lambda: role_of(cluster.standby) == "insync", "the standby to be in sync")
+    old, new = cluster.primary, cluster.standby
+    cluster.kill()
+    cluster.await_takeover()
     old.launch()
-    one.until(lambda: role_of(old) == "insync", "the old primary to follow")
+    cluster.until(lambda: role_of(old) == "insync", "the old primary to follow")
     took = steps(new)
     at = took.index(("insync", "claiming", "primary gone"))
     assert own_steps(new)[at + 1]["code"] == "took_over"
@@ -71,13 +72,14 @@ def test_events_are_kept_across_lives_and_restarts(pair):
 
 
 def test_damaged_files_about_the_last_run_are_no_reason_not_to_start(daemon):
-    one = daemon()
-    one.stop()
+    broker = daemon()
+    broker.stop()
     for name in ("role.events", "roster", "probe"):
-        (one.directory / "data" / name).write_bytes(b"\0" * 100)
-    one.start()
-    wait_until(lambda: one.ask("status"), "the admin socket", one.text)
-    codes = [row["code"] for row in one.ask_rows("events", kind="role") if row["code"] != "frozen"]
+        (broker.directory / "data" / name).write_bytes(b"\0" * 100)
+    broker.start()
+    wait_until(lambda: broker.ask("status"), "the admin socket", broker.text)
+    codes = [row["code"] for row in broker.ask_rows("events", kind="role")
+             if row["code"] != "frozen"]
     assert codes == ["started", "stopped", "started"]
 
 
@@ -87,77 +89,80 @@ def waiting(node, *words):
 
 
 def test_wait_ends_when_the_node_leads_and_the_pair_is_in_sync(pair):
-    one = pair(policy="heartbeat")
-    done = one.primary.ctl("wait", "--role=primary", "--in-sync", "--timeout=30s")
+    cluster = pair(policy="heartbeat")
+    done = cluster.primary.ctl("wait", "--role=primary", "--in-sync", "--timeout=30s")
     assert done.returncode == 0, done.stderr
     answer = json.loads(done.stdout)
     assert answer["role"] == "primary" and answer["in_sync"]
-    assert one.standby.ctl("wait", "--role=insync", "--timeout=30s").returncode == 0
-    waits = waiting(one.standby, "--role", "primary")
-    one.kill()
+    assert cluster.standby.ctl("wait", "--role=insync", "--timeout=30s").returncode == 0
+    waits = waiting(cluster.standby, "--role", "primary")
+    cluster.kill()
     out, err = waits.communicate(timeout=PAIR_TIMEOUT_S)
     assert waits.returncode == 0, err
     assert json.loads(out)["role"] == "primary"
-    one.await_takeover()
+    cluster.await_takeover()
 
 
 def test_wait_gives_up_in_time_and_says_what_it_has_seen(pair):
-    one = pair()
-    one.await_sync()
+    cluster = pair()
+    cluster.await_sync()
 
     def names_the_role():
-        done = one.standby.ctl("wait", "--role=primary", "--timeout=100ms")
+        done = cluster.standby.ctl("wait", "--role=primary", "--timeout=100ms")
         assert done.returncode == 1 and "after 100ms waiting for primary. " in done.stderr
         return "for primary. This node is standby (" in done.stderr
 
-    one.until(names_the_role, "a response within the timeout")  # A busy node may be too late.
-    assert one.standby.ctl("wait", "--timeout=soon").returncode == 2
-    assert one.standby.ctl("wait", "--role=king").returncode == 2
+    cluster.until(names_the_role, "a response within the timeout")  # A busy node may be too late.
+    assert cluster.standby.ctl("wait", "--timeout=soon").returncode == 2
+    assert cluster.standby.ctl("wait", "--role=king").returncode == 2
 
 
 def test_wait_waits_for_a_broker_that_is_not_there_yet(daemon):
-    one = daemon()
-    one.stop()
-    waits = waiting(one, "--role=solo")
-    one.start()
+    broker = daemon()
+    broker.stop()
+    waits = waiting(broker, "--role=solo")
+    broker.start()
     out, err = waits.communicate(timeout=PAIR_TIMEOUT_S)
     assert waits.returncode == 0, err
     assert json.loads(out)["failover"] == "solo"
-    one.stop()
-    done = Ctl(one.directory / "admin.sock").refused("wait", "--timeout=200ms")
+    broker.stop()
+    done = Ctl(broker.directory / "admin.sock").refused("wait", "--timeout=200ms")
     assert "timed out" in done and "cannot connect to a broker" in done
-    one.start()
+    broker.start()
 
 
 def test_a_node_that_changes_its_role_is_never_reported_as_not_running(pair):
-    one = pair()
+    cluster = pair()
     for _ in range(3):
-        one.await_sync()
-        former = one.primary
+        cluster.await_sync()
+        former = cluster.primary
         with ThreadPoolExecutor() as pool:
-            switched = pool.submit(lambda: (one.switch_over(one.standby), one.await_sync()))
+            switched = pool.submit(lambda: (cluster.switch_over(cluster.standby),
+                                            cluster.await_sync()))
             while not switched.done():
                 assert "Is tandemqd running?" not in former.ctl("status").stderr
             switched.result()
 
 
 def test_health_is_an_exit_code(pair):
-    one = pair()
-    one.await_sync()
+    cluster = pair()
+    cluster.await_sync()
 
     def health(node, *words):
         return run_health(node, *words).returncode
 
-    one.until(lambda: health(one.standby) == 0, "the standby to be ready")
-    assert [health(one.primary, word) for word in ("--live", "--ready", "--serving")] == [0, 0, 0]
-    assert [health(one.standby, word) for word in ("--live", "--ready", "--serving")] == [0, 0, 1]
-    assert json.loads(one.standby.ctl("health").stdout)["reason"]
-    one.kill()
-    one.until(lambda: health(one.standby) == 1, "the standby to know that it is alone")
-    assert health(one.standby, "--live") == 0
-    assert health(one.primary) == 2
-    one.primary.launch()
-    one.await_sync()
+    cluster.until(lambda: health(cluster.standby) == 0, "the standby to be ready")
+    assert [health(cluster.primary, word)
+            for word in ("--live", "--ready", "--serving")] == [0, 0, 0]
+    assert [health(cluster.standby, word)
+            for word in ("--live", "--ready", "--serving")] == [0, 0, 1]
+    assert json.loads(cluster.standby.ctl("health").stdout)["reason"]
+    cluster.kill()
+    cluster.until(lambda: health(cluster.standby) == 1, "the standby to know that it is alone")
+    assert health(cluster.standby, "--live") == 0
+    assert health(cluster.primary) == 2
+    cluster.primary.launch()
+    cluster.await_sync()
 
 
 def queue_up(one, sessions):
@@ -171,35 +176,35 @@ def queue_up(one, sessions):
 
 
 def test_verify_compares_both_nodes_while_they_work(pair):
-    one = pair()
-    one.await_sync()
-    queue_up(one, 300)
-    done = one.primary.ctl("verify")
+    cluster = pair()
+    cluster.await_sync()
+    queue_up(cluster, 300)
+    done = cluster.primary.ctl("verify")
     assert done.returncode == 0, done.stderr
     answer = json.loads(done.stdout)
     assert answer["verdict"] == "equal" and answer["local_digest"] == answer["peer_digest"]
     assert answer["sessions"] >= 300 and answer["parts"] >= 2
     assert 0 < answer["first_lsn"] <= answer["last_lsn"]
-    assert one.in_sync()
+    assert cluster.in_sync()
 
 
 def test_verify_that_could_not_be_done_is_neither_yes_nor_no(pair):
-    one = pair()
-    one.await_sync()
-    one.standby.kill()
-    one.until(lambda: not one.primary.status()["peer"]["connected"], "the link to end")
-    done = one.primary.ctl("verify")
+    cluster = pair()
+    cluster.await_sync()
+    cluster.standby.kill()
+    cluster.until(lambda: not cluster.primary.status()["peer"]["connected"], "the link to end")
+    done = cluster.primary.ctl("verify")
     assert done.returncode == 2 and "no standby is connected" in done.stderr
-    one.standby.launch()
-    one.await_sync()
+    cluster.standby.launch()
+    cluster.await_sync()
 
 
 def test_events_of_a_broker_alone_and_its_settings_are_there_too(daemon):
-    one = daemon()
-    ctl = Ctl(one.directory / "admin.sock")
-    wait_until(lambda: one.ask("status"), "the admin socket", one.text)
+    broker = daemon()
+    ctl = Ctl(broker.directory / "admin.sock")
+    wait_until(lambda: broker.ask("status"), "the admin socket", broker.text)
     assert [row["event"] for row in ctl.rows("events") if "event" in row] == ["started"]
-    assert run_health(one, "--serving").returncode == 0
+    assert run_health(broker, "--serving").returncode == 0
     assert "Nothing was compared: no standby is connected" in ctl.refused("verify", code=2)
 
 
@@ -226,9 +231,9 @@ VIP = ("--vip.address=203.0.113.10/24", "--vip.role_file={}/role", "--vip.claim_
 
 def test_keepalived_config_is_made_of_the_nodes_own_settings(daemon, tmp_path):
     words = [word.format(tmp_path) for word in VIP]
-    one = daemon("--node.id=n1", *words)
-    ctl = Ctl(one.directory / "admin.sock")
-    wait_until(lambda: one.ask("status"), "the admin socket", one.text)
+    broker = daemon("--node.id=n1", *words)
+    ctl = Ctl(broker.directory / "admin.sock")
+    wait_until(lambda: broker.ask("status"), "the admin socket", broker.text)
     named = ("--interface=eth9", "--local-ip=203.0.113.1", "--peer-ip=203.0.113.2", "--router-id=7")
     text = ctl.text("keepalived-config", *named)
     for line in ("router_id n1", f'file "{tmp_path}/role"', "interface eth9", "virtual_router_id 7",
@@ -256,8 +261,8 @@ def test_keepalived_config_is_made_of_the_nodes_own_settings(daemon, tmp_path):
 
 @pytest.mark.parametrize("node", [0, 1])
 def test_the_settings_are_shown_by_either_node(pair, node):
-    one = pair()
-    rows = one.nodes[node].ctl("config", "show", "--changed")
+    cluster = pair()
+    rows = cluster.nodes[node].ctl("config", "show", "--changed")
     assert rows.returncode == 0, rows.stderr
     values = {row["key"]: row["value"] for row in map(json.loads, rows.stdout.splitlines())}
     assert values["failover.policy"] == "manual"

@@ -34,16 +34,16 @@ def test_a_user_comes_changes_and_goes(daemon, users):
         {"user": "anna", "kind": "argon2id", "done": "added"}]
     assert path.stat().st_mode & 0o777 == 0o600
     path.chmod(0o640)
-    one = daemon(f"--auth.password_file={path}", "--auth.max_failures=0")
-    assert lets_in(one, "anna", "first") and not lets_in(one, "anna", "first\nignored")
+    broker = daemon(f"--auth.password_file={path}", "--auth.max_failures=0")
+    assert lets_in(broker, "anna", "first") and not lets_in(broker, "anna", "first\nignored")
     assert passwd("set", "anna", password="second") == [
         {"user": "anna", "kind": "argon2id", "done": "replaced"}]
     assert path.stat().st_mode & 0o777 == 0o640
-    reload(one)
-    assert lets_in(one, "anna", "second") and not lets_in(one, "anna", "first")
+    reload(broker)
+    assert lets_in(broker, "anna", "second") and not lets_in(broker, "anna", "first")
     assert passwd("delete", "anna") == [{"user": "anna", "done": "deleted"}]
-    reload(one)
-    assert not lets_in(one, "anna", "second")
+    reload(broker)
+    assert not lets_in(broker, "anna", "second")
     assert "is not in" in passwd("delete", "anna", status=1)
 
 
@@ -75,10 +75,10 @@ def test_what_is_wrong_is_said_and_nothing_changes(users):
 def test_a_real_client_logs_in_with_argon2id(daemon, users):
     passwd, path = users
     passwd("set", "anna", password="Wonder land!")
-    one = daemon(f"--auth.password_file={path}", "--auth.anonymous=false")
+    broker = daemon(f"--auth.password_file={path}", "--auth.anonymous=false")
     who = ("-u", "anna", "-P", "Wonder land!")
-    sub = Sub(one, wire.V311, "-t", "t", "-C", 1, *who)
-    pub(one, wire.V5, "-t", "t", "-q", 1, "-m", "in", *who)
+    sub = Sub(broker, wire.V311, "-t", "t", "-C", 1, *who)
+    pub(broker, wire.V5, "-t", "t", "-q", 1, "-m", "in", *who)
     assert sub.lines() == ["in"]
 
 
@@ -93,9 +93,9 @@ def test_generated_passwords_are_random_and_replace_others_only_on_request(daemo
     assert "No user" in passwd("generate", status=1)
     assert path.read_text() == before
     (second,) = passwd("generate", "pump", "--replace")
-    one = daemon(f"--auth.password_file={path}")
-    assert lets_in(one, "pump", second["password"]) and lets_in(one, "valve", first["valve"])
-    assert not lets_in(one, "pump", first["pump"])
+    broker = daemon(f"--auth.password_file={path}")
+    assert lets_in(broker, "pump", second["password"]) and lets_in(broker, "valve", first["valve"])
+    assert not lets_in(broker, "pump", first["pump"])
 
 
 @pytest.mark.once

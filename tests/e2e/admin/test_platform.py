@@ -26,27 +26,27 @@ def test_in_kubernetes_a_mounted_secret_is_no_fault_and_long_keep_alives_are_cou
 
 def test_a_container_is_backed_up_and_restored_through_pipes(daemon, monkeypatch):
     monkeypatch.setenv("container", "container")
-    one = daemon()
-    ctl, data = ctl_of(one), one.directory / "data"
-    with one.connected() as client:
+    broker = daemon()
+    ctl, data = ctl_of(broker), broker.directory / "data"
+    with broker.connected() as client:
         client.publish("kept", "before", 1, retain=True)
         backup = ctl.run("backup", "create", "-")
         assert backup.returncode == 0, backup.stderr
         client.publish("kept", "after", 1, retain=True)
-    one.kill()
+    broker.kill()
     (data / "lost+found").mkdir()
     assert "--data-dir" in ctl.refused("backup", "restore", "-")
     restore = ("backup", "restore", "-", f"--data-dir={data}", "--replace")
     assert b"ends too early" in ctl.run(*restore, input=backup.stdout[:1000]).stderr
     ctl.text(*restore, input=backup.stdout)
-    one.start()
-    with one.connected() as client:
+    broker.start()
+    with broker.connected() as client:
         client.subscribe("kept")
         assert client.expect(wire.PUBLISH).payload == b"before"
 
 
 def test_a_broker_without_users_says_how_to_add_one(daemon):
-    one = daemon("--auth.anonymous=false")
-    with one.client() as client:
+    broker = daemon("--auth.anonymous=false")
+    with broker.client() as client:
         client.connect(reason=0x87)
-    one.await_text("there are no users yet: add one with 'tandemqctl passwd set NAME'")
+    broker.await_text("there are no users yet: add one with 'tandemqctl passwd set NAME'")

@@ -34,18 +34,19 @@ def episodes(node, **period):
 
 def test_one_queue_is_an_alert_before_the_loss_and_is_listed_after_a_restart(daemon):
     with contextlib.closing(Webhook()) as hook:
-        one = daemon(SMALL_QUEUES, f"--alert.webhook={hook.url}")
-        nearly_fill_queue(one, "historian")
-        wait_until(lambda: "Its queue is filling up" in str(hook.posts), "the alert", one.text)
-        assert episodes(one, since="0s") == [("historian", False, None)]
-        one.stop()
-        one.start()
-        wait_until(lambda: one.problem("queue_near_limit"), "the new warning", one.text)
-        assert episodes(one, since="1h") == [("historian", True, True), ("historian", False, None)]
+        broker = daemon(SMALL_QUEUES, f"--alert.webhook={hook.url}")
+        nearly_fill_queue(broker, "historian")
+        wait_until(lambda: "Its queue is filling up" in str(hook.posts), "the alert", broker.text)
+        assert episodes(broker, since="0s") == [("historian", False, None)]
+        broker.stop()
+        broker.start()
+        wait_until(lambda: broker.problem("queue_near_limit"), "the new warning", broker.text)
+        assert episodes(broker, since="1h") == [("historian", True, True),
+                                                ("historian", False, None)]
         assert all(("to an unknown time" in row["text"]) == row["interrupted"]
                    == ("cover only its start" in row["text"])
-                   for row in one.ask_rows("problems", since="1h") if "interrupted" in row)
-        assert episodes(one, until="1h") == []
+                   for row in broker.ask_rows("problems", since="1h") if "interrupted" in row)
+        assert episodes(broker, until="1h") == []
 
 
 def test_a_problem_is_recorded_once_although_the_primary_changes(pair, tmp_path):

@@ -24,7 +24,7 @@ from support.pair import SHORT_TIMEOUTS
 from support.paths import CTL, DAEMON
 from support.ports import free_port
 from support.symptoms import PROBLEMS, await_output
-from support.tls_client import Door, TlsClient, context
+from support.tls_client import TlsClient, TlsListener, context
 from support.wait import wait_until
 
 KEEP = {"session_expiry": 1000}
@@ -39,13 +39,14 @@ class Plant:
     """A broker with a port of each kind, and devices that come from addresses of their own."""
 
     def __init__(self, daemon, directory):
-        self.door = Door(directory)
-        self.strict = Door(directory / "strict").asks_clients()
+        self.listener = TlsListener(directory)
+        self.strict = TlsListener(directory / "strict").asks_clients()
         self.websocket, self.small, self.slow = free_port(), free_port(), free_port()
         users = written(directory / "passwords", profile.PASSWORDS + scram_line("line4", "right"))
         rules = written(directory / "rules", RULES)
         self.one = daemon(
-            self.door.option(), self.strict.option(), f"--listener=ws://127.0.0.1:{self.websocket}",
+            self.listener.option(), self.strict.option(),
+            f"--listener=ws://127.0.0.1:{self.websocket}",
             f"--listener=mqtt://127.0.0.1:{self.small}?"
             "connections_per_address=2&max_connections=3",
             f"--listener=mqtt://127.0.0.1:{self.slow}?message_rate=5",
@@ -90,7 +91,7 @@ def plant(daemon, tmp_path):
 def test_connections_that_are_refused(plant, symptoms):
     hello = wire.connect("c")
     plant.raw(plant.one.port, b"\x16\x03\x01\x00\xa5\x01\x00\x00\xa1\x03\x03" + bytes(160), 11)
-    plant.raw(plant.door.port, hello, 12)
+    plant.raw(plant.listener.port, hello, 12)
     plant.raw(plant.websocket, hello, 13)
     plant.raw(plant.one.port, b"GET /mqtt HTTP/1.1\r\nHost: a\r\n\r\n", 14)
     for client_id, user, password in (("old-pw", "line4", "wrong"), ("typo", "line5", "right")):
@@ -105,9 +106,9 @@ def test_connections_that_are_refused(plant, symptoms):
     for client in full:
         client.drop()
     strange = Authority(plant.one.directory / "strange")
-    for host, of in ((17, context(strange)), (18, context(plant.door.authority))):
+    for host, of in ((17, context(strange)), (18, context(plant.listener.authority))):
         with pytest.raises((ssl.SSLError, ConnectionError)), \
-                connection_from(host, plant.door.port) as plain:
+                connection_from(host, plant.listener.port) as plain:
             of.wrap_socket(plain, server_hostname="localhost" if host == 17 else "broker.plant")
     expired = plant.strict.authority.issue("press-7", dates=PAST)
     with contextlib.suppress(ssl.SSLError, ConnectionError, AssertionError), \
@@ -115,12 +116,12 @@ def test_connections_that_are_refused(plant, symptoms):
         client.connect("press-7")
     symptoms.expect(plant.one, [
         (1, "connection refused: closed port", "status",
-         f"listens for: mqtt on port {plant.one.port}, mqtts on port {plant.door.port}"),
+         f"listens for: mqtt on port {plant.one.port}, mqtts on port {plant.listener.port}"),
         (3, "TLS client on the plain port", PROBLEMS,
          f"127.0.0.11 Speaks TLS on port {plant.one.port} ... Turn off TLS on the device, or "
          "set it to"),
         (4, "plain client on the TLS port", PROBLEMS,
-         f"127.0.0.12 Connects without TLS on port {plant.door.port} ... Turn on TLS"),
+         f"127.0.0.12 Connects without TLS on port {plant.listener.port} ... Turn on TLS"),
         (4, "MQTT on the WebSocket port", PROBLEMS,
          f"127.0.0.13 Speaks plain MQTT on port {plant.websocket}"),
         (4, "WebSocket on the MQTT port", PROBLEMS,
@@ -347,19 +348,19 @@ def test_clients_that_hang_or_read_slowly(plant, symptoms):
 
 
 def test_what_is_about_to_run_out(daemon, tmp_path, symptoms):
-    door = Door(tmp_path)
-    old = door.authority.issue("old", dates=PAST)
-    door.parameters.update(cert=old.cert, key=old.key)
-    one = daemon(door.option(), "--limits.max_connections=10", ANY_PORT)
+    listener = TlsListener(tmp_path)
+    old = listener.authority.issue("old", dates=PAST)
+    listener.parameters.update(cert=old.cert, key=old.key)
+    broker = daemon(listener.option(), "--limits.max_connections=10", ANY_PORT)
     with contextlib.ExitStack() as stack:
         for _ in range(9):
-            stack.enter_context(one.connected())
-        symptoms.expect(one, [
+            stack.enter_context(broker.connected())
+        symptoms.expect(broker, [
             (9, "certificate of the broker has expired", PROBLEMS,
-             f"{door.port} The certificate of this listener has expired ... config reload"),
+             f"{listener.port} The certificate of this listener has expired ... config reload"),
             (43, "alarm before the connections run out", PROBLEMS,
              "a 9 of 10 possible clients are connected ... limits.max_connections")])
-        assert value(metrics(one), "tandemq_connections_max") == 10
+        assert value(metrics(broker), "tandemq_connections_max") == 10
 
 
 def test_problems_and_visits_survive_a_failover(pair, symptoms):
@@ -392,7 +393,7 @@ def test_a_health_check_leaves_no_line_in_the_log(plant):
     plant.device(first).drop()
     plant.one.await_text(f"'{first}'")
     before = plant.one.text()
-    for port in (plant.one.port, plant.door.port):
+    for port in (plant.one.port, plant.listener.port):
         for _ in range(5):
             connection_from(1, port).close()
     last = unique("last")

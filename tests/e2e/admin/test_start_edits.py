@@ -109,31 +109,31 @@ def test_a_rollback_undoes_no_stricter_edit_of_the_same_start(pair, takes_over):
 def test_harm_is_judged_against_the_log_if_the_node_builds_only_with_its_edits(daemon, tmp_path):
     authority = Authority(tmp_path / "ca")
     old, new = (authority.issue(name, key="ec") for name in ("old", "new"))
-    one = daemon(f"--listener=mqtts://0.0.0.0:{free_port()}?cert={old.cert}&key={old.key}")
-    retain(one, 3)
-    one.stop()
+    broker = daemon(f"--listener=mqtts://0.0.0.0:{free_port()}?cert={old.cert}&key={old.key}")
+    retain(broker, 3)
+    broker.stop()
     shutil.copy(new.cert, old.cert)
     shutil.copy(new.key, old.key)
     # The key of this listener does not fit the certificate in the log.
-    options = [*one.options,
+    options = [*broker.options,
                f"--listener=mqtts://127.0.0.1:{free_port()}?cert={old.cert}&key={new.key}"]
-    one.options = [*options, f"--{LIMIT}=1"]
-    fail_to_start(one)
-    assert "3 retained messages" in one.text()
-    one.options = [*options, f"--{LIMIT}=3"]
-    one.start()
-    assert limit_of(one) == "3"
+    broker.options = [*options, f"--{LIMIT}=1"]
+    fail_to_start(broker)
+    assert "3 retained messages" in broker.text()
+    broker.options = [*options, f"--{LIMIT}=3"]
+    broker.start()
+    assert limit_of(broker) == "3"
 
 
 def test_a_node_that_cannot_lead_audits_no_version(daemon):
-    one = daemon()
-    ctl_of(one).text("config", "set", "limits.max_inflight", "7")
-    request_rollback(one)
-    one.log.write_text("")
-    one.options = [*one.options, f"--{LIMIT}=5"]
-    with socket.create_server(("127.0.0.1", one.port)):
-        fail_to_start(one)
-    assert "config_changed" not in one.text()
-    one.start()
+    broker = daemon()
+    ctl_of(broker).text("config", "set", "limits.max_inflight", "7")
+    request_rollback(broker)
+    broker.log.write_text("")
+    broker.options = [*broker.options, f"--{LIMIT}=5"]
+    with socket.create_server(("127.0.0.1", broker.port)):
+        fail_to_start(broker)
+    assert "config_changed" not in broker.text()
+    broker.start()
     for version in (3, 4):
-        one.await_text(f" version={version} change=")
+        broker.await_text(f" version={version} change=")

@@ -8,7 +8,7 @@ import pytest
 from support.certificates import Authority, Certificate, openssl
 from support.ctl import ctl_of
 from support.ports import free_port
-from support.tls_client import Door, TlsClient, context, rsa_only, s_client
+from support.tls_client import TlsClient, TlsListener, context, rsa_only, s_client
 
 NAMES = "DNS:mq.plant.example,IP:127.0.0.1"
 
@@ -108,7 +108,7 @@ def test_a_pkcs12_file_is_installed_with_its_chain_in_order(daemon, tmp_path):
 
 @pytest.mark.parametrize("beside_a_root", [False, True])
 def test_an_issuing_ca_alone_admits_only_its_own_clients(daemon, tmp_path, beside_a_root):
-    root, listener = Authority(tmp_path / "root"), Door(tmp_path).asks_clients()
+    root, listener = Authority(tmp_path / "root"), TlsListener(tmp_path).asks_clients()
     plant, office = issuing_ca(root, "plant"), issuing_ca(root, "office")
     revoked = plant.issue("revoked")
     plant.revoke(revoked)

@@ -43,12 +43,12 @@ class Stream:
 
 
 def test_an_open_branch_shows_last_values_and_its_observer_is_no_client(daemon):
-    one = daemon()
-    with one.connected(client_id="press") as press:
+    broker = daemon()
+    with broker.connected(client_id="press") as press:
         press.publish("hall/state", "on", qos=1, retain=True)
-        with (Stream(one, "topics values", start=["hall/"]) as values,
-              Stream(one, "topics watch") as rates,
-              Stream(one, "topics follow", topic="hall/count") as followed):
+        with (Stream(broker, "topics values", start=["hall/"]) as values,
+              Stream(broker, "topics watch") as rates,
+              Stream(broker, "topics follow", topic="hall/count") as followed):
             values.await_row(topic="hall/state", payload="on", retained=True)
             rates.await_row(topic="hall", retained_below=1)
             followed.await_row(retained=False)
@@ -60,9 +60,9 @@ def test_an_open_branch_shows_last_values_and_its_observer_is_no_client(daemon):
 
             press.publish("top", "secret", qos=1)
             assert "payload" not in rates.await_row(topic="top", payload_bytes=6)
-            assert [row["client"] for row in one.ask_rows("clients list")] == ["press"]
-            assert one.ask("status")["subscriptions"] == 0
-            assert dropped(one) == {}
-    assert one.ask_rows("find", topics=True, text="COUNT") == [{"topic": "hall/count"}]
+            assert [row["client"] for row in broker.ask_rows("clients list")] == ["press"]
+            assert broker.ask("status")["subscriptions"] == 0
+            assert dropped(broker) == {}
+    assert broker.ask_rows("find", topics=True, text="COUNT") == [{"topic": "hall/count"}]
     # $SYS sorts first, and must not take the only row.
-    assert [row["topic"] for row in ctl_of(one).rows("topics", "list", "--limit=1")] == ["hall"]
+    assert [row["topic"] for row in ctl_of(broker).rows("topics", "list", "--limit=1")] == ["hall"]

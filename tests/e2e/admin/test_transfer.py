@@ -17,8 +17,8 @@ def pair(daemon):
     """Two daemons, each with its tandemqctl."""
 
     def start(*options):
-        one, other = daemon(*options), daemon()
-        return one, ctl_of(one), other, ctl_of(other)
+        broker, other = daemon(*options), daemon()
+        return broker, ctl_of(broker), other, ctl_of(other)
 
     return start
 
@@ -34,9 +34,10 @@ def move(source, target, directory):
 
 @rule("sessions, subscriptions, queues, handshakes and retained messages move", ALL)
 def test_move(pair, version, tmp_path):
-    one, source, other, target = pair()
-    leave_subscribed(one, version, "away", "t")
-    with resume(one, version, "flying", present=False) as flying, one.connected(version) as sender:
+    broker, source, other, target = pair()
+    leave_subscribed(broker, version, "away", "t")
+    with resume(broker, version, "flying", present=False) as flying, \
+            broker.connected(version) as sender:
         flying.subscribe(("t", 2))
         for n, qos in ((1, 2), (2, 2), (3, 1)):
             sender.publish("t", str(n), qos, n)
@@ -47,7 +48,7 @@ def test_move(pair, version, tmp_path):
         flying.expect(wire.PUBREC, packet_id=77)
         flying.drop()
         sender.publish("kept", b"r", 1, 4, retain=True)
-    settle(one)
+    settle(broker)
     totals = move(source, target, tmp_path)
     assert totals["refused_count"] == 0
     taken = totals["imported"]
@@ -94,14 +95,14 @@ def test_a_will_moves_with_the_time_at_which_it_is_due(pair, tmp_path):
 
 
 def test_messages_on_disk_only_are_exported_and_shown(pair, tmp_path):
-    one, source, other, target = pair("--memory.message_cache_bytes=1M")
-    leave_subscribed(one, wire.V311, "away", "t")
+    broker, source, other, target = pair("--memory.message_cache_bytes=1M")
+    leave_subscribed(broker, wire.V311, "away", "t")
     body = "x" * 10_000
-    with one.connected() as sender:
+    with broker.connected() as sender:
         for n in range(500):
             sender.publish("t", f"{n} {body}", 1)
-        written = one.ask("store info")["last_lsn"]
-    wait_until(lambda: one.ask("store info")["tables_at"] >= written, "the tables to be written")
+        written = broker.ask("store info")["last_lsn"]
+    wait_until(lambda: broker.ask("store info")["tables_at"] >= written, "the tables to be written")
     rows = source.rows("queue", "peek", "away", "--limit=500")
     assert [row["payload"].split()[0] for row in rows] == [str(n) for n in range(500)]
     assert "oldest_at" in source.record("clients", "show", "away")
@@ -154,10 +155,10 @@ def test_a_dry_run_reads_and_checks_and_asks_no_broker(pair, tmp_path):
 
 
 def test_an_export_goes_to_the_standard_output_and_can_be_narrowed(pair, tmp_path):
-    one, source, _, target = pair()
-    leave_subscribed(one, wire.V5, "a", "t")
-    leave_subscribed(one, wire.V5, "b", "t")
-    with one.connected() as sender:
+    broker, source, _, target = pair()
+    leave_subscribed(broker, wire.V5, "a", "t")
+    leave_subscribed(broker, wire.V5, "b", "t")
+    with broker.connected() as sender:
         sender.publish("t", b"x", 1, retain=True)
 
     def types(*words):

@@ -63,11 +63,11 @@ def test_a_bridge_that_is_refused_is_a_problem(daemon, tmp_path, symptoms):
 
 @BRIDGES
 def test_a_bridge_survives_restarts_and_failovers(pair, tmp_path, version):
-    one = pair()
-    one.await_sync()
-    sites = Sites(tmp_path, one, *VERSIONS[version])
+    cluster = pair()
+    cluster.await_sync()
+    sites = Sites(tmp_path, cluster, *VERSIONS[version])
     try:
-        sites.survive(one.kill, sites.restart_edge)
+        sites.survive(cluster.kill, sites.restart_edge)
     finally:
         sites.close()
 

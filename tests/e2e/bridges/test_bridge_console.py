@@ -34,34 +34,34 @@ def test_a_bridge_with_uploaded_certificates_carries_messages_after_a_failover(p
     server, own = authority.issue("hub"), authority.issue("plant7")
     there = daemon(f"--listener=mqtts://127.0.0.1:{port}?cert={server.cert}&key={server.key}")
     (tmp_path / "bridges.conf").write_text("# No bridges yet.\n")
-    one = pair(ADMIN_HTTP, f"--bridge.file={tmp_path / 'bridges.conf'}")
-    one.await_sync()
-    admin = Admin(one.standby)
+    cluster = pair(ADMIN_HTTP, f"--bridge.file={tmp_path / 'bridges.conf'}")
+    cluster.await_sync()
+    admin = Admin(cluster.standby)
     address = f"mqtts://127.0.0.1:{port}"
     lines = ("topic = a out 1", f"tls.ca = {pem(authority.pem)}", f"tls.cert = {pem(own.cert)}")
     text = west(address, *lines, f"tls.key = {pem(own.key)}", f"password = {PASSWORD}")
     steps = admin.rows("bridge try", text=text)
     assert {step["step"]: step["result"] for step in steps}["CONNECT"] == "ok"
     assert admin.rows("bridge set", text=text, dry_run=True)[0]["change"] == "bridges: added west"
-    assert not listed(one.primary)
+    assert not listed(cluster.primary)
     admin.rows("bridge set", text=text, create=True)
     assert "exists already" in admin.refused("bridge set", text=text, create=True)
-    await_connected(one.primary)
-    expect_carried(one, there, "a")
+    await_connected(cluster.primary)
+    expect_carried(cluster, there, "a")
 
     admin.rows("bridge set", text=west(address, *lines, "topic = b out 1", "tls.key = (stored)",
                                        "password = (stored)"))
-    for node in one.nodes:
+    for node in cluster.nodes:
         assert "bridges.conf is outdated" in ctl_of(node).text("config", "reload")
-    one.kill()
-    one.launch()
-    await_connected(one.primary)
-    expect_carried(one, there, "b")
+    cluster.kill()
+    cluster.launch()
+    await_connected(cluster.primary)
+    expect_carried(cluster, there, "b")
 
 
 def test_no_secret_comes_back_or_goes_elsewhere_and_a_change_can_be_rolled_back(daemon, tmp_path):
-    one = daemon(ADMIN_HTTP, f"--audit.destination={tmp_path / 'audit'}")
-    admin, address = Admin(one), f"mqtt://127.0.0.1:{free_port()}"
+    broker = daemon(ADMIN_HTTP, f"--audit.destination={tmp_path / 'audit'}")
+    admin, address = Admin(broker), f"mqtt://127.0.0.1:{free_port()}"
     shown = admin.rows("bridge set", text=west(address, "topic = a out 1", f"password = {SECRET}"))
     added = shown[-1]["version"]
     shown += admin.rows("bridge set", text=west(address, "topic = b out 1", "password = (stored)"))
@@ -72,12 +72,12 @@ def test_no_secret_comes_back_or_goes_elsewhere_and_a_change_can_be_rolled_back(
         assert "a file of the node" in admin.refused(
             command, text=west(address, "topic = a out 1", f"password_file = {tmp_path / 'file'}"))
 
-    ctl = ctl_of(one)
+    ctl = ctl_of(broker)
     shown += ctl.rows("config", "rollback", str(added))
     settings = [row["note"] for row in admin.rows("bridge settings")]
     assert "topic = a out 1" in settings and "password = (stored)" in settings
     shown += ctl.rows("config", "rollback", "1")
-    wait_until(lambda: not listed(one), "the bridge to stop", one.text)
+    wait_until(lambda: not listed(broker), "the bridge to stop", broker.text)
     assert [row["state"] for row in admin.rows("bridge list", all=True)] == ["stopped"]
     admin.rows("bridge delete", name="west")
     assert not any("name" in row for row in admin.rows("bridge list", all=True))
@@ -85,4 +85,5 @@ def test_no_secret_comes_back_or_goes_elsewhere_and_a_change_can_be_rolled_back(
     history = ctl.rows("config", "history")
     assert history[1]["change"] == "bridges: added west" and "console" in history[1]["author"]
     wait_until(lambda: "bridge delete" in (tmp_path / "audit").read_text(), "the audit trail")
-    assert SECRET not in f"{shown}{settings}{history}{one.text()}{(tmp_path / 'audit').read_text()}"
+    assert SECRET not in \
+        f"{shown}{settings}{history}{broker.text()}{(tmp_path / 'audit').read_text()}"

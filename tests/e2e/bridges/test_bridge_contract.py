@@ -24,9 +24,9 @@ def test_mosquitto_with_mqtt_311(pair, tmp_path):
 def test_nats(pair, tmp_path):
     """Version 2.9 refuses QoS 2, which the bridge must find out. Version 2.10.27 accepts QoS 2 but
     loses messages with it, so the bridge follows the advice of `bridge test`."""
-    one, nats = pair(), Nats(tmp_path)
+    cluster, nats = pair(), Nats(tmp_path)
     settings = [] if nats.version.startswith("2.9.") else ["max_qos = 1"]
-    caveats = check_contract(one, nats, Line(), tmp_path, settings=settings)
+    caveats = check_contract(cluster, nats, Line(), tmp_path, settings=settings)
     assert "'trial/a b' does not arrive" in "".join(caveats)
 
 

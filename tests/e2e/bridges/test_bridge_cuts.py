@@ -27,26 +27,28 @@ def test_a_cut_while_retained_messages_are_fetched_loses_nothing(daemon, edge, t
             was_cut.set()
         return was_cut.is_set()
 
-    one = daemon()
-    with Gateway(edge.port, cuts_at) as gateway, one.connected(V5) as here, edge.connected(V5) as there:
+    broker = daemon()
+    with Gateway(edge.port, cuts_at) as gateway, broker.connected(V5) as here, \
+            edge.connected(V5) as there:
         for client, name in ((here, "here"), (there, "there")):
             client.publish(f"state/{name}", name, 1, retain=True)
             client.publish("state/both", name, 1, retain=True)
         here.subscribe(("state/news", 1), ("orders", 1))
         file = write_bridge(tmp_path / "b.conf", gateway.port, "state/# both 1", "orders in 1",
                             more=[setting])
-        ctl_of(one).text("config", "apply", "--bridges", file)
-        wait_until(lambda: was_cut.is_set() and bridge_of(one).get("reason"), "the cut", one.text)
+        ctl_of(broker).text("config", "apply", "--bridges", file)
+        wait_until(lambda: was_cut.is_set() and bridge_of(broker).get("reason"), "the cut",
+                   broker.text)
         for n in range(10):
             there.publish("orders" if n % 2 else "state/news", str(n), 1)
         published.set()
         for n in range(10):
             here.take(str(n))
-        wait_until(lambda: len(retained_of(one.port)) == len(retained_of(edge.port)) == 3,
+        wait_until(lambda: len(retained_of(broker.port)) == len(retained_of(edge.port)) == 3,
                    "the retained messages")
         assert retained_of(edge.port)["state/both"] == b"there"
         if "3.1.1" not in setting:
-            assert retained_of(one.port)["state/both"] == b"here"
+            assert retained_of(broker.port)["state/both"] == b"here"
 
 
 def test_a_broker_that_closes_at_every_message_gets_them_all_later(daemon, edge, tmp_path):
@@ -59,16 +61,18 @@ def test_a_broker_that_closes_at_every_message_gets_them_all_later(daemon, edge,
         return True
 
     with Gateway(edge.port, cuts_at) as gateway:
-        one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', gateway.port, 't/# out 1')}")
-        await_connected(one)
-        with one.connected(V5) as here, edge.connected(V5) as there:
+        broker = daemon(
+            f"--bridge.file={write_bridge(tmp_path / 'b.conf', gateway.port, 't/# out 1')}")
+        await_connected(broker)
+        with broker.connected(V5) as here, edge.connected(V5) as there:
             there.subscribe(("t/a", 1))
             for n in range(10):
                 here.publish("t/a", str(n), 1)
             for n in range(10):
                 there.take(str(n))
-        assert show(one)["refused_kept"] == 0
-        wait_until(lambda: "takes no probe message either" in one.text(), "the reason", one.text)
+        assert show(broker)["refused_kept"] == 0
+        wait_until(lambda: "takes no probe message either" in broker.text(), "the reason",
+                   broker.text)
 
 
 def test_the_announced_limits_apply_to_the_will_and_to_subscriptions(daemon, mosquitto, tmp_path):
@@ -78,10 +82,10 @@ def test_the_announced_limits_apply_to_the_will_and_to_subscriptions(daemon, mos
                         more=["state_topic = up"])
     with hub.connected(V5) as there:
         there.subscribe("up")
-        one = daemon(f"--bridge.file={file}")
+        broker = daemon(f"--bridge.file={file}")
         there.take("1")
-        await_connected(one)
-        assert show(one)["protocol"] == "MQTT 5"
+        await_connected(broker)
+        assert show(broker)["protocol"] == "MQTT 5"
         assert all(f"{topic} (QoS 1)" in hub.text() for topic in topics)
-        one.restart()
+        broker.restart()
         there.take("0")

@@ -15,24 +15,24 @@ def await_subscriptions(one, count):
 
 def test_only_what_is_wanted_comes_also_over_a_failover(pair, edge, tmp_path):
     file = write_bridge(tmp_path / "b.conf", edge.port, '# in 1 west/ "" demand')
-    one = pair(f"--bridge.file={file}")
-    one.await_sync()
-    await_connected(one.primary)
+    cluster = pair(f"--bridge.file={file}")
+    cluster.await_sync()
+    await_connected(cluster.primary)
     with Client(edge.port, V5) as there:
         there.connect()
         there.publish("hall/state", "retained", 1, retain=True)
-        with one.connected(V5, **READER) as reader:
+        with cluster.connected(V5, **READER) as reader:
             reader.subscribe(("west/hall/#", 1))
-            await_subscriptions(one.primary, 1)
+            await_subscriptions(cluster.primary, 1)
             there.publish("yard/t", "not wanted", 1)
             there.publish("hall/t", "wanted", 1, retain=True)
             reader.take("wanted")
-        assert bridge_of(one.primary)["received"] == 1
-        assert not retained_of(one.port, "west/#")
-        one.kill()
+        assert bridge_of(cluster.primary)["received"] == 1
+        assert not retained_of(cluster.port, "west/#")
+        cluster.kill()
         there.publish("hall/t", "meanwhile", 1)
-        one.launch()
-        with one.connected(V5, **READER) as reader:  # QoS 1: the first one may come again.
+        cluster.launch()
+        with cluster.connected(V5, **READER) as reader:  # QoS 1: the first one may come again.
             assert b"meanwhile" in (reader.take().payload for _ in range(5))
 
 

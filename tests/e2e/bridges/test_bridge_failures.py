@@ -18,64 +18,65 @@ WEST = "$bridge/west"
 
 
 def test_a_paused_bridge_stays_paused_over_a_failover(pair, edge, tmp_path):
-    one = pair(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 'a out 1')}")
-    one.await_sync()
-    await_connected(one.primary)
-    assert "paused" in act(one.primary, "pause")["result"]
-    wait_until(lambda: bridge_of(one.primary)["state"] == "paused", "the pause")
-    with one.connected(V5) as client:
+    cluster = pair(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 'a out 1')}")
+    cluster.await_sync()
+    await_connected(cluster.primary)
+    assert "paused" in act(cluster.primary, "pause")["result"]
+    wait_until(lambda: bridge_of(cluster.primary)["state"] == "paused", "the pause")
+    with cluster.connected(V5) as client:
         client.publish("a", "1", 1)
-    one.kill()
-    one.launch()
-    wait_until(lambda: bridge_of(one.primary)["state"] == "paused", "the pause", one.text)
-    shown = show(one.primary)
+    cluster.kill()
+    cluster.launch()
+    wait_until(lambda: bridge_of(cluster.primary)["state"] == "paused", "the pause", cluster.text)
+    shown = show(cluster.primary)
     assert shown["queued"] == 1 and "bridge resume west" in shown["text"]
     assert shown["oldest_at"] <= shown["since"] + 60_000
     with Client(edge.port, V5) as there:
         there.connect()
         there.subscribe(("a", 1))
         there.expect_silence()
-        act(one.primary, "resume")
+        act(cluster.primary, "resume")
         there.take("1")
-    wait_until(lambda: show(one.primary)["queued"] == 0, "the end of the queue")
-    assert show(one.primary)["text"] == "connected"
+    wait_until(lambda: show(cluster.primary)["queued"] == 0, "the end of the queue")
+    assert show(cluster.primary)["text"] == "connected"
 
 
 def test_bridges_that_do_not_answer_are_an_error_and_not_an_empty_list(daemon, tmp_path):
     """The thread of the bridges reads the password for each attempt, and a pipe has no end."""
-    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', free_port(), 'a out 1')}")
-    bridge_of(one)
+    broker = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', free_port(), 'a out 1')}")
+    bridge_of(broker)
     password, pipe = tmp_path / "plant.password", tmp_path / "pipe"
     os.link(password, tmp_path / "kept")
     os.mkfifo(pipe)
     with open(pipe, "r+b", buffering=0):
         pipe.rename(password)
-        wait_until(lambda: one.ask_rows("bridge list") is None, "the bridge to hang", one.text)
+        wait_until(lambda: broker.ask_rows("bridge list") is None, "the bridge to hang",
+                   broker.text)
         for words in (["list"], ["show", "west"]):
-            assert "too busy to respond" in ctl_of(one).refused("bridge", *words)
+            assert "too busy to respond" in ctl_of(broker).refused("bridge", *words)
         (tmp_path / "kept").rename(password)
-    assert bridge_of(one)["state"] != "connected"
+    assert bridge_of(broker)["state"] != "connected"
 
 
 def test_a_removed_bridge_leaves_nothing_behind(daemon, edge, tmp_path):
     file = write_bridge(tmp_path / "b.conf", edge.port, "a both 1")
-    one = daemon(f"--bridge.file={file}")
-    ctl = Ctl(one.directory / "admin.sock")
-    await_connected(one)
-    pause(one)
-    with one.connected(V5) as client:
+    broker = daemon(f"--bridge.file={file}")
+    ctl = Ctl(broker.directory / "admin.sock")
+    await_connected(broker)
+    pause(broker)
+    with broker.connected(V5) as client:
         client.publish("a", "1", 1)
     assert "1 messages wait for 'west'" in ctl.refused("bridge", "delete", "west")
-    done = act(one, "delete", "--force")
+    done = act(broker, "delete", "--force")
     assert done["deleted"] == 1 and "is deleted" in done["remote"]
-    wait_until(lambda: not listed(one), "its end")
+    wait_until(lambda: not listed(broker), "its end")
     with Client(edge.port, V5) as there:
         there.connect()
         there.publish("a", "nobody waits for it", 1)
-    with one.connected(V5) as client:
+    with broker.connected(V5) as client:
         client.publish("a", "nor for this", 1)
-    one.restart()  # With the same file.
-    assert not listed(one)
+    broker.restart()  # With the same file.
+    assert not listed(broker)
     assert ctl.run("clients", "show", WEST).returncode == 1
 
 
@@ -84,38 +85,38 @@ def test_what_a_site_refuses_is_kept_and_sent_again(daemon, tmp_path):
     rules = tmp_path / "acl"
     rules.write_text("topic read #\ntopic write ok/#\n")
     other = daemon(f"--auth.acl_file={rules}")
-    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', other.port, '# out 2')}")
-    await_connected(one)
-    with other.connected(V5) as there, one.connected(V5) as here:
+    broker = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', other.port, '# out 2')}")
+    await_connected(broker)
+    with other.connected(V5) as there, broker.connected(V5) as here:
         there.subscribe(("#", 2))
         for qos in (1, 2):
             here.publish("no", str(qos), qos, qos, retain=qos == 1)
         here.publish("ok/a", "passes", 1)
         there.take("passes")
         there.expect_silence("ok/")
-        wait_until(lambda: show(one)["refused_kept"] == 2, "the refusals", one.text)
-        rows = Ctl(one.directory / "admin.sock").rows("queue", "peek", f"{WEST}/refused")
+        wait_until(lambda: show(broker)["refused_kept"] == 2, "the refusals", broker.text)
+        rows = Ctl(broker.directory / "admin.sock").rows("queue", "peek", f"{WEST}/refused")
         assert [row["topic"] for row in rows] == ["no", "no"]
         rules.write_text("topic readwrite #\n")
         assert Ctl(other.directory / "admin.sock").run("config", "reload").returncode == 0
-        assert act(one, "retry")["result"] == "sent again: 2"
-        assert one.ask("bridge retry", name="misspelt") is None
+        assert act(broker, "retry")["result"] == "sent again: 2"
+        assert broker.ask("bridge retry", name="misspelt") is None
         assert {there.take().payload for _ in range(2)} == {b"1", b"2"}
         there.subscribe(("no", 1))
         assert there.take().payload == b"1"  # Only this message was retained.
-        assert show(one)["refused_kept"] == 0
+        assert show(broker)["refused_kept"] == 0
 
 
 def test_a_site_that_has_lost_its_sessions(daemon, edge, tmp_path):
     """Row 7: a Mosquitto that has written nothing to the disk yet."""
-    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 'a both 1')}")
-    await_connected(one)
+    broker = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 'a both 1')}")
+    await_connected(broker)
     edge.kill()
-    wait_until(lambda: bridge_of(one)["state"] != "connected", "the loss")
+    wait_until(lambda: bridge_of(broker)["state"] != "connected", "the loss")
     edge.start()
-    await_connected(one)
-    assert show(one)["sessions_lost"] == 1 and show(one)["last_error"]
-    with one.connected(V5) as here, Client(edge.port, V5) as there:
+    await_connected(broker)
+    assert show(broker)["sessions_lost"] == 1 and show(broker)["last_error"]
+    with broker.connected(V5) as here, Client(edge.port, V5) as there:
         there.connect()
         here.subscribe(("a", 1))
         there.publish("a", "subscribed again", 1)
@@ -126,11 +127,12 @@ def test_a_name_that_cannot_be_resolved_stops_no_client(daemon, tmp_path):
     """Row 10."""
     file = tmp_path / "b.conf"
     file.write_text("[west]\naddress = mqtt://no-such-host.invalid\ntopic = a out 1\n")
-    one = daemon(f"--bridge.file={file}")
-    wait_until(lambda: "no such name" in bridge_of(one).get("reason", ""), "the reason", one.text)
-    with one.connected(V5) as client:
+    broker = daemon(f"--bridge.file={file}")
+    wait_until(lambda: "no such name" in bridge_of(broker).get("reason", ""), "the reason",
+               broker.text)
+    with broker.connected(V5) as client:
         client.publish("a", "1", 1)
-    assert show(one)["queued"] == 1
+    assert show(broker)["queued"] == 1
 
 
 def test_both_pairs_fail_over(pair, tmp_path):
@@ -176,27 +178,27 @@ def test_both_pairs_fail_over(pair, tmp_path):
 def test_a_primary_that_hangs_and_wakes(pair, daemon, tmp_path):
     """Row 1: the new primary has the bridge, and the old one does not connect again."""
     there = daemon()
-    one = pair(f"--bridge.file={write_bridge(tmp_path / 'b.conf', there.port, 't out 2')}",
-               *SHORT_TIMEOUTS, policy="heartbeat")
-    one.await_sync()
-    await_connected(one.primary)
+    cluster = pair(f"--bridge.file={write_bridge(tmp_path / 'b.conf', there.port, 't out 2')}",
+                   *SHORT_TIMEOUTS, policy="heartbeat")
+    cluster.await_sync()
+    await_connected(cluster.primary)
     with there.connected(**READER) as reader:
         reader.subscribe(("t", 2))
 
     def publish(first):
-        with one.connected() as client:
+        with cluster.connected() as client:
             for n in range(first, first + 200):
                 client.publish("t", str(n), 2, n)
 
     publish(1)
-    hung = one.primary
+    hung = cluster.primary
     hung.pause()
-    one.await_takeover()
-    await_connected(one.primary)
+    cluster.await_takeover()
+    await_connected(cluster.primary)
     publish(201)
     hung.go_on()
-    one.until(lambda: not hung.leads(), "the old primary to step down")
-    one.await_sync()
+    cluster.until(lambda: not hung.leads(), "the old primary to step down")
+    cluster.await_sync()
     publish(401)
     with there.connected(**READER) as reader:
         for n in range(1, 601):
@@ -209,20 +211,21 @@ def test_a_standby_that_got_everything_anew_has_the_bridge_too(pair, daemon, tmp
     """Row 15: a full sync."""
     there = daemon()
     file = write_bridge(tmp_path / "b.conf", there.port, "t out 2")
-    one, _ = start_with_long_log(pair, "1G", f"--bridge.file={file}")
-    await_connected(one.primary)
-    pause(one.primary)
-    with one.connected() as client:
+    cluster, _ = start_with_long_log(pair, "1G", f"--bridge.file={file}")
+    await_connected(cluster.primary)
+    pause(cluster.primary)
+    with cluster.connected() as client:
         for n in range(1, 201):
             client.publish("t", str(n), 2, n)
-    one.standby.launch()
-    one.await_sync()
-    one.kill()
-    one.launch()
+    cluster.standby.launch()
+    cluster.await_sync()
+    cluster.kill()
+    cluster.launch()
     with there.connected() as reader:
         reader.subscribe(("t", 2))
-        wait_until(lambda: bridge_of(one.primary)["state"] == "paused", "the pause", one.text)
-        act(one.primary, "resume")
+        wait_until(lambda: bridge_of(cluster.primary)["state"] == "paused", "the pause",
+                   cluster.text)
+        act(cluster.primary, "resume")
         for n in range(1, 201):
             reader.take(str(n))
         reader.expect_silence()
@@ -232,24 +235,24 @@ def test_a_restored_copy_does_not_take_the_place_of_the_original(daemon, tmp_pat
     """Row 15: both have the same client id at the other site."""
     there = daemon()
     file = write_bridge(tmp_path / "b.conf", there.port, "t out 2")
-    one, copy = daemon(f"--bridge.file={file}"), daemon()
-    await_connected(one)
+    broker, copy = daemon(f"--bridge.file={file}"), daemon()
+    await_connected(broker)
     backup = str(tmp_path / "backup")
-    Ctl(one.directory / "admin.sock").text("backup", "create", backup)
+    Ctl(broker.directory / "admin.sock").text("backup", "create", backup)
     copy.stop()
     Ctl(copy.directory / "admin.sock").record("backup", "restore", backup,
                                            f"--data-dir={copy.directory / 'data'}", "--replace")
-    copy.options = one.options
+    copy.options = broker.options
     copy.start()
     wait_until(lambda: bridge_of(copy)["state"] == "paused", "the pause", copy.text)
     assert "'west' is paused, because the data come from a backup" in copy.text()
-    assert show(one)["state"] == "connected"
-    one.stop()
+    assert show(broker)["state"] == "connected"
+    broker.stop()
     act(copy, "resume")
     await_connected(copy)
     copy.restart()
     await_connected(copy)
-    one.start()
+    broker.start()
 
 
 def test_the_doctor_sees_what_a_bridge_will_lack(daemon, tmp_path):
@@ -258,8 +261,8 @@ def test_the_doctor_sees_what_a_bridge_will_lack(daemon, tmp_path):
     own = authority.issue("plant7")
     file = write_bridge(tmp_path / "b.conf", free_port(), "a out 1", scheme="mqtts",
                         query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
-    one = daemon(f"--bridge.file={file}")
-    ctl = Ctl(one.directory / "admin.sock")
+    broker = daemon(f"--bridge.file={file}")
+    ctl = Ctl(broker.directory / "admin.sock")
 
     def findings():
         done = subprocess.run([*ctl.run("status").args[:2], "--json", "doctor"],

@@ -30,39 +30,39 @@ def await_problem(one, text):
 
 
 def test_a_site_that_hangs_is_reported_and_keeps_its_connection(daemon, edge, tmp_path):
-    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 't out 1')}")
-    await_connected(one)
-    with one.connected(V5) as here, edge.connected(V5) as there:
+    broker = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 't out 1')}")
+    await_connected(broker)
+    with broker.connected(V5) as here, edge.connected(V5) as there:
         there.subscribe(("t", 1))
         with frozen(edge):
             here.publish("t", "waits", 1)
-            await_problem(one, "stopped responding")
-            assert bridge_of(one)["state"] == "stalled"
+            await_problem(broker, "stopped responding")
+            assert bridge_of(broker)["state"] == "stalled"
         there.take("waits")
-    await_connected(one)
-    assert "last_error" not in show(one)
+    await_connected(broker)
+    assert "last_error" not in show(broker)
 
 
 def test_a_site_that_hangs_in_a_flow_of_incoming_messages_is_reported(daemon, edge, tmp_path):
     file = write_bridge(tmp_path / "b.conf", edge.port, "t in 1", more=["keep_alive_s = 3600"])
-    one = daemon(f"--bridge.file={file}")
-    await_connected(one)
-    with one.connected(V5) as here, edge.connected(V5) as there:
+    broker = daemon(f"--bridge.file={file}")
+    await_connected(broker)
+    with broker.connected(V5) as here, edge.connected(V5) as there:
         here.subscribe(("t", 1))
         there.send(b"".join(wire.publish("t", str(n)) for n in range(5)))
         for n in range(5):
             here.take(str(n))
         with frozen(edge):
-            await_problem(one, "stopped responding")
+            await_problem(broker, "stopped responding")
 
 
 def test_a_site_that_hangs_while_only_qos_0_goes_out_is_reported(daemon, edge, tmp_path):
     file = write_bridge(tmp_path / "b.conf", edge.port, "t out 0", more=["keep_alive_s = 3600"])
-    one = daemon(f"--bridge.file={file}")
-    await_connected(one)
-    with one.connected(V5) as here, frozen(edge):
+    broker = daemon(f"--bridge.file={file}")
+    await_connected(broker)
+    with broker.connected(V5) as here, frozen(edge):
         here.publish("t", "unacknowledged")
-        await_problem(one, "stopped responding")
+        await_problem(broker, "stopped responding")
 
 
 def test_a_first_connection_that_gets_no_response_is_reported(daemon, tmp_path):
@@ -76,26 +76,26 @@ def test_a_message_at_which_the_site_closes_does_not_hold_up_the_others(daemon, 
     edge = Edge(tmp_path, None, "max_packet_size 16384")
     try:
         file = write_bridge(tmp_path / "b.conf", edge.port, "t out 1", more=["protocol = 3.1.1"])
-        one = daemon(f"--bridge.file={file}")
-        await_connected(one)
-        with one.connected(V5) as here, edge.connected(V5) as there:
+        broker = daemon(f"--bridge.file={file}")
+        await_connected(broker)
+        with broker.connected(V5) as here, edge.connected(V5) as there:
             there.subscribe(("t", 1))
             here.publish("t", bytes(20_000), 1)
             here.publish("t", "next", 1)
-            await_problem(one, "not_bridged")
+            await_problem(broker, "not_bridged")
             there.take("next")
     finally:
         edge.stop()
 
 
 def test_a_lost_session_is_reported(daemon, edge, tmp_path):
-    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 't in 1')}")
-    await_connected(one)
-    pause(one)
+    broker = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 't in 1')}")
+    await_connected(broker)
+    pause(broker)
     edge.kill()
     edge.start()
-    act(one, "resume")
-    await_problem(one, "bridge_session_lost")
+    act(broker, "resume")
+    await_problem(broker, "bridge_session_lost")
 
 
 def test_qos_2_stays_in_order_when_the_hub_has_a_full_queue(daemon, tmp_path):
@@ -103,9 +103,9 @@ def test_qos_2_stays_in_order_when_the_hub_has_a_full_queue(daemon, tmp_path):
     count, hub = 30, daemon("--queue_full=reject", "--limits.max_queued_messages=5")
     with contextlib.closing(PeerProxy()) as proxy:
         port, to_hub = proxy.between([hub.port, hub.port])[0], proxy.to["b"]
-        one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', port, 't out 2')}")
-        await_connected(one)
-        with one.connected(V5) as here, hub.connected(V5, props={"receive_max": 1}) as reader:
+        broker = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', port, 't out 2')}")
+        await_connected(broker)
+        with broker.connected(V5) as here, hub.connected(V5, props={"receive_max": 1}) as reader:
             reader.subscribe(("t", 1))
             proxy.to["a"].stall()
             to_hub.bytes_per_s = 50_000  # The proxy then passes 1,000 bytes at a time.
@@ -128,15 +128,16 @@ def test_qos_2_from_before_the_first_connection_reaches_a_site_with_qos_1(daemon
     try:
         proxy.refuse()
         port = proxy.between([edge.port, edge.port])[0]
-        one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', port, 't out 2')}")
-        wait_until(lambda: bridge_of(one).get("reason"), "the first attempt")
-        with one.connected(V5) as here, edge.connected(V5) as there:
+        broker = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', port, 't out 2')}")
+        wait_until(lambda: bridge_of(broker).get("reason"), "the first attempt")
+        with broker.connected(V5) as here, edge.connected(V5) as there:
             there.subscribe(("t", 1))
             here.publish("t", "early", 2)
             proxy.allow()
             there.take("early")
-        await_connected(one)
-        assert show(one)["protocol"] == "MQTT 5", "a close before CONNACK has lowered the version"
+        await_connected(broker)
+        assert show(broker)["protocol"] == "MQTT 5", \
+            "a close before CONNACK has lowered the version"
     finally:
         proxy.close()
         edge.stop()

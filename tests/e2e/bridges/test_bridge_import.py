@@ -36,10 +36,10 @@ def test_what_waits_in_both_directions_comes_once(daemon, tmp_path):
             there.connect()
             counted(there, "down/x", 0, 20)
 
-        one = daemon()
-        one.stop()
+        broker = daemon()
+        broker.stop()
         conf = tmp_path / "tandemq.conf"
-        conf.write_text(f"data.dir = {one.directory / 'data'}\n")
+        conf.write_text(f"data.dir = {broker.directory / 'data'}\n")
         done = subprocess.run([CTL, "import", "mosquitto", f"--conf={old.conf}",
                                f"--out={tmp_path / 'moved.conf'}", f"--config={conf}"],
                               capture_output=True, text=True, timeout=30)
@@ -54,14 +54,14 @@ def test_what_waits_in_both_directions_comes_once(daemon, tmp_path):
         with Client(far.port, V5) as there:
             there.connect()
             there.subscribe(("there/up/#", 2))
-            one.options = (f"--bridge.file={bridges}",)
-            one.start()
+            broker.options = (f"--bridge.file={bridges}",)
+            broker.start()
             # A Mosquitto hands messages of QoS 2 over later than those of QoS 1.
             assert sorted(int(there.take(topic="there/up/x").payload)
                           for _ in range(20)) == list(range(20))
             there.expect_silence()
-        wait_until(lambda: (one.ask("bridge list") or {}).get("received") == 20,
-                   "the messages from there", one.text)
+        wait_until(lambda: (broker.ask("bridge list") or {}).get("received") == 20,
+                   "the messages from there", broker.text)
     finally:
         far.stop()
         old.stop()

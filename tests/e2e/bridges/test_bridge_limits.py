@@ -20,20 +20,20 @@ def test_an_alarm_passes_a_thousand_messages_that_the_hub_does_not_take(daemon, 
                                                                         make):
     hub = daemon() if make == "tandemq refuses" else edge
     file = write_bridge(tmp_path / "b.conf", hub.port, f't/# out 1 "" {PREFIX}')
-    one = daemon(f"--bridge.file={file}")
-    await_connected(one)
-    pause(one)
-    with one.connected(V5) as device, hub.connected(V5) as there:
+    broker = daemon(f"--bridge.file={file}")
+    await_connected(broker)
+    pause(broker)
+    with broker.connected(V5) as device, hub.connected(V5) as there:
         there.subscribe((f"{PREFIX}t/alarm", 1))
         device.send(b"".join(wire.publish(f"{DEEP}/{n}", "", 1, n) for n in range(1, 1001)))
         for n in range(1, 1001):
             device.expect(wire.PUBACK, packet_id=n)
         device.publish("t/alarm", "fire", 1)
-        act(one, "resume")
+        act(broker, "resume")
         there.take("fire")
-    wait_until(lambda: show(one)["refused_kept"] == 1000, "the refusals", one.text)
-    assert one.text().count("bridge 'west': connected to") <= 1 + (11 if hub is edge else 1)
-    wait_until(lambda: "not_bridged" in str(one.ask_rows("problems")), "the problem")
+    wait_until(lambda: show(broker)["refused_kept"] == 1000, "the refusals", broker.text)
+    assert broker.text().count("bridge 'west': connected to") <= 1 + (11 if hub is edge else 1)
+    wait_until(lambda: "not_bridged" in str(broker.ask_rows("problems")), "the problem")
 
 
 @pytest.fixture(name="site")
@@ -57,39 +57,40 @@ def fixture_site(daemon, tmp_path):
 
 
 def test_an_oversized_message_of_the_other_site_is_skipped_and_reported(site):
-    one, accept = site
+    broker, accept = site
     there, suback = accept()
-    with there, one.connected(V5) as here:
+    with there, broker.connected(V5) as here:
         here.subscribe(("t/#", 1))
         there.sendall(suback + wire.publish("t/large", bytes(3_000_000), 1, 1) +
                       wire.publish("t/small", "next", 1, 2))
         here.take("next")
-        wait_until(lambda: "limits.max_packet_size" in ctl_of(one).text("problems"), "the problem")
-    assert show(one)["dropped"] == 1
+        wait_until(lambda: "limits.max_packet_size" in ctl_of(broker).text("problems"),
+                   "the problem")
+    assert show(broker)["dropped"] == 1
 
 
 def test_a_backlog_in_front_of_suback_is_not_buffered(site):
-    one, accept = site
+    broker, accept = site
     there, suback = accept()
-    with there, one.connected(V5) as here:
+    with there, broker.connected(V5) as here:
         here.subscribe(("t/#", 1))
         for n in range(1, 6):
             there.sendall(wire.publish(f"t/{n}", bytes(1_000_000), 1, n))
         for n in range(1, 6):
             assert here.take().topic == f"t/{n}"
         there.sendall(suback)
-        await_connected(one)
+        await_connected(broker)
 
 
 def test_a_message_with_an_invalid_topic_is_acknowledged_dropped_and_reported(site):
-    one, accept = site
+    broker, accept = site
     there, suback = accept()
-    with there, one.connected(V5) as here:
+    with there, broker.connected(V5) as here:
         here.subscribe(("t/#", 1))
         there.sendall(suback + wire.publish("t/+", "bad", 1, 1) + wire.publish("t/a", "next", 1, 2))
         here.take("next")
         assert there.recv(4, socket.MSG_WAITALL) == wire.ack(wire.PUBACK, 1)
-        wait_until(lambda: "are invalid" in ctl_of(one).text("problems"), "the problem")
+        wait_until(lambda: "are invalid" in ctl_of(broker).text("problems"), "the problem")
 
 
 def test_a_filter_at_which_the_other_site_closes_is_not_asked_for_again(site):
@@ -107,12 +108,12 @@ def test_a_bridge_follows_a_reload_of_the_packet_limit(daemon, edge, tmp_path):
     conf = tmp_path / "tandemq.conf"
     conf.write_text("limits.max_packet_size = 1000\n")
     file = write_bridge(tmp_path / "b.conf", edge.port, "t in 1")
-    one = daemon(f"--config={conf}", f"--bridge.file={file}")
-    await_connected(one)
+    broker = daemon(f"--config={conf}", f"--bridge.file={file}")
+    await_connected(broker)
     conf.write_text("limits.max_packet_size = 10000\n")
-    ctl_of(one).text("config", "reload")
-    wait_until(lambda: one.text().count("bridge 'west': connected to") == 2, "the reconnect")
-    with one.connected(V5) as here, Client(edge.port, V5) as there:
+    ctl_of(broker).text("config", "reload")
+    wait_until(lambda: broker.text().count("bridge 'west': connected to") == 2, "the reconnect")
+    with broker.connected(V5) as here, Client(edge.port, V5) as there:
         here.subscribe(("t", 1))
         there.connect()
         there.publish("t", "x" * 5000, 1)

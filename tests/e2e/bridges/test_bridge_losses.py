@@ -18,18 +18,18 @@ def apply(one, directory, port, *rows, words=(), **more):
 
 def test_access_rules_do_not_apply_to_a_bridge_whose_link_is_down(daemon, tmp_path):
     """A bridge without a connection was once judged as an anonymous client."""
-    hub, one = daemon(), daemon()
+    hub, broker = daemon(), daemon()
     with hub.connected(**READER) as reader:
         reader.subscribe(("hall/#", 1))
-    apply(one, tmp_path, hub.port, "hall/# out 1")
-    await_connected(one)
+    apply(broker, tmp_path, hub.port, "hall/# out 1")
+    await_connected(broker)
     hub.stop()
-    wait_until(lambda: bridge_of(one)["state"] != "connected", "the loss", one.text)
-    with one.connected() as sensor:
+    wait_until(lambda: bridge_of(broker)["state"] != "connected", "the loss", broker.text)
+    with broker.connected() as sensor:
         for n in range(10):
             sensor.publish("hall/t", str(n), 1)
-    assert bridge_of(one)["queued"] == 10
-    verdict = ctl_of(one).record("acl", "test", "subscribe", "hall/#", "--client=$bridge/west")
+    assert bridge_of(broker)["queued"] == 10
+    verdict = ctl_of(broker).record("acl", "test", "subscribe", "hall/#", "--client=$bridge/west")
     assert verdict["allowed"] and "do not apply to the bridges" in verdict["reason"]
     hub.start()
     with hub.connected(**READER) as reader:
@@ -38,17 +38,17 @@ def test_access_rules_do_not_apply_to_a_bridge_whose_link_is_down(daemon, tmp_pa
 
 
 def test_a_restored_copy_exchanges_messages_with_the_original(daemon, tmp_path):
-    one, copy, backup = daemon(), daemon(), str(tmp_path / "backup")
-    apply(one, tmp_path, copy.port, "t both 1")
-    await_connected(one)
-    act(one, "delete")
-    ctl_of(one).text("backup", "create", backup)
+    broker, copy, backup = daemon(), daemon(), str(tmp_path / "backup")
+    apply(broker, tmp_path, copy.port, "t both 1")
+    await_connected(broker)
+    act(broker, "delete")
+    ctl_of(broker).text("backup", "create", backup)
     copy.stop()
     ctl_of(copy).text("backup", "restore", backup, f"--data-dir={copy.directory / 'data'}", "--replace")
     copy.start()
-    apply(copy, tmp_path, one.port, "in in 1", "out out 1")
+    apply(copy, tmp_path, broker.port, "in in 1", "out out 1")
     await_connected(copy)
-    with one.connected(V5) as there, copy.connected(V5) as here:
+    with broker.connected(V5) as there, copy.connected(V5) as here:
         for topic, sender, reader in (("in", there, here), ("out", here, there)):
             reader.subscribe((topic, 1))
             sender.publish(topic, "arrives", 1)
@@ -56,19 +56,19 @@ def test_a_restored_copy_exchanges_messages_with_the_original(daemon, tmp_path):
 
 
 def test_a_message_above_the_size_limit_of_mosquitto_is_refused_at_once(daemon, tmp_path):
-    edge, one = Edge(tmp_path, None, "message_size_limit 1000"), daemon()
+    edge, broker = Edge(tmp_path, None, "message_size_limit 1000"), daemon()
     try:
-        apply(one, tmp_path, edge.port, "ok/# out 2")
-        await_connected(one)
-        with one.connected(V5) as here, Client(edge.port, V5) as there:
+        apply(broker, tmp_path, edge.port, "ok/# out 2")
+        await_connected(broker)
+        with broker.connected(V5) as here, Client(edge.port, V5) as there:
             there.connect()
             there.subscribe(("ok/#", 1))
             for qos in (1, 2):
                 here.publish("ok/large", "x" * 5000, qos)
             here.publish("ok/small", "next", 1)
             there.take("next")
-        wait_until(lambda: show(one)["refused_kept"] == 2, "the refusals", one.text)
-        assert "last_error" not in show(one)
+        wait_until(lambda: show(broker)["refused_kept"] == 2, "the refusals", broker.text)
+        assert "last_error" not in show(broker)
     finally:
         edge.stop()
 
@@ -89,11 +89,13 @@ def test_a_payload_above_the_limit_holds_up_no_bridge(daemon, tmp_path):
 
 
 def test_lines_that_overlap_bring_a_message_once(daemon, edge, tmp_path):
-    one = daemon()
-    with one.connected(V5) as here, Client(edge.port, V5) as there:
+    broker = daemon()
+    with broker.connected(V5) as here, Client(edge.port, V5) as there:
         here.subscribe(("west/#", 2))
-        apply(one, tmp_path, edge.port, 'i/x in 2 west/ ""', 'i/# in 0 west/ ""', '# in 1 west/ "" demand')
-        wait_until(lambda: bridge_of(one).get("subscriptions") == 3, "the subscriptions", one.text)
+        apply(broker, tmp_path, edge.port, 'i/x in 2 west/ ""', 'i/# in 0 west/ ""',
+              '# in 1 west/ "" demand')
+        wait_until(lambda: bridge_of(broker).get("subscriptions") == 3, "the subscriptions",
+                   broker.text)
         there.connect()
         sent = [(topic, qos) for qos in (2, 1, 0) for topic in ("i/x", "i/x", "i/y", "other", "other")]
         for topic, qos in (*sent, ("end", 2)):
@@ -103,67 +105,71 @@ def test_lines_that_overlap_bring_a_message_once(daemon, edge, tmp_path):
 
 
 def test_what_a_changed_file_loses_is_announced_and_counted(daemon, edge, tmp_path):
-    one = daemon()
-    ctl = ctl_of(one)
-    apply(one, tmp_path, edge.port, "a out 1", "b out 1", "c in 1")
-    await_connected(one)
-    pause(one)
-    with one.connected(V5) as here, Client(edge.port, V5) as there:
+    broker = daemon()
+    ctl = ctl_of(broker)
+    apply(broker, tmp_path, edge.port, "a out 1", "b out 1", "c in 1")
+    await_connected(broker)
+    pause(broker)
+    with broker.connected(V5) as here, Client(edge.port, V5) as there:
         there.connect()
         there.publish("c", "waits there", 1)
         for topic in "aab":
             here.publish(topic, "waits here", 1)
-    said = apply(one, tmp_path, edge.port, "b out 1", more=("client_id = new",), words=("--dry-run",))
+    said = apply(broker, tmp_path, edge.port, "b out 1", more=("client_id = new",),
+                 words=("--dry-run",))
     assert "No line carries 2 of" in said and "to 'c' that wait" in said and "for 'tandemq.west'" in said
-    assert "No line carries 2 of" in apply(one, tmp_path, edge.port, "b out 1", words=("--force",))
-    act(one, "resume")
-    wait_until(lambda: bridge_of(one)["queued"] == 0, "the drop")
-    wait_until(lambda: "not_bridged" in str(one.ask_rows("drops")), "its reason")
-    shown = show(one)
+    assert "No line carries 2 of" in apply(broker, tmp_path, edge.port, "b out 1",
+                                           words=("--force",))
+    act(broker, "resume")
+    wait_until(lambda: bridge_of(broker)["queued"] == 0, "the drop")
+    wait_until(lambda: "not_bridged" in str(broker.ask_rows("drops")), "its reason")
+    shown = show(broker)
     assert (shown["refused"], shown["refused_kept"], shown["dropped"]) == (0, 2, 1)
     assert "no line gives it a name" in ctl.text("problems")
 
 
 def test_a_site_that_has_lost_everything_gets_the_retained_messages_again(daemon, edge, tmp_path):
-    one = daemon()
-    apply(one, tmp_path, edge.port, "state/out/# out 1", "state/both/# both 1")
-    await_connected(one)
-    with one.connected(V5) as here:
+    broker = daemon()
+    apply(broker, tmp_path, edge.port, "state/out/# out 1", "state/both/# both 1")
+    await_connected(broker)
+    with broker.connected(V5) as here:
         for topic in ("out/a", "out/changed", "both/a", "both/deleted"):
             here.publish(f"state/{topic}", "old", 1, retain=True)
         wait_until(lambda: len(retained_of(edge.port)) == 4, "the retained messages")
-        pause(one)
+        pause(broker)
         edge.kill()
         here.publish("state/out/changed", "new", 1, retain=True)
         here.publish("state/both/deleted", "", 1, retain=True)
     edge.start()
-    act(one, "resume")
+    act(broker, "resume")
     wanted = {"state/out/a": b"old", "state/out/changed": b"new", "state/both/a": b"old"}
-    wait_until(lambda: retained_of(edge.port) == wanted, "the retained messages", one.text)
-    assert retained_of(one.port) == wanted
+    wait_until(lambda: retained_of(edge.port) == wanted, "the retained messages", broker.text)
+    assert retained_of(broker.port) == wanted
 
 
 def test_the_later_retained_message_stays_at_both_sites(daemon, tmp_path):
-    one, other = daemon(), daemon()
-    apply(one, tmp_path, other.port, "state/# both 1")
-    await_connected(one)
-    pause(one)
-    for site, topic, value in ((one, "a", "1"), (other, "b", "1"), (other, "a", "2"), (one, "b", "2")):
+    broker, other = daemon(), daemon()
+    apply(broker, tmp_path, other.port, "state/# both 1")
+    await_connected(broker)
+    pause(broker)
+    for site, topic, value in ((broker, "a", "1"), (other, "b", "1"), (other, "a", "2"),
+                               (broker, "b", "2")):
         with site.connected(V5) as device:
             device.publish(f"state/{topic}", value, 1, retain=True)
         # "Later" is decided in milliseconds, and a fast disk takes several messages in one.
         wait_until(lambda done=time.time(): time.time() > done + 0.01, "the clock")
-    for site, topic in ((one, "here"), (other, "there")):
+    for site, topic in ((broker, "here"), (other, "there")):
         with site.connected(V5) as device:
             device.publish(f"state/{topic}", "end", 1, retain=True)
-    act(one, "resume")
+    act(broker, "resume")
     wanted = {"state/a": b"2", "state/b": b"2", "state/here": b"end", "state/there": b"end"}
-    for site in (one, other):
+    for site in (broker, other):
         wait_until(lambda s=site: retained_of(s.port) == wanted, "equal retained messages")
 
 
 def test_an_address_whose_file_is_missing_does_not_block_the_next_one(daemon, edge, tmp_path):
-    one = daemon()
-    apply(one, tmp_path, free_port(), "a out 1", scheme="mqtts", query=f"?ca={tmp_path}/missing.pem",
+    broker = daemon()
+    apply(broker, tmp_path, free_port(), "a out 1", scheme="mqtts",
+          query=f"?ca={tmp_path}/missing.pem",
           more=(f"address = mqtt://127.0.0.1:{edge.port}",))
-    await_connected(one)
+    await_connected(broker)

@@ -23,9 +23,9 @@ def is_down(one):
 
 
 def test_a_response_topic_is_unchanged_by_default(daemon, edge, tmp_path):
-    one = bridged(daemon, tmp_path, edge.port, "# both 1 here/ there/")
-    await_connected(one)
-    with one.connected(V5) as asker, edge.connected(V5) as service:
+    broker = bridged(daemon, tmp_path, edge.port, "# both 1 here/ there/")
+    await_connected(broker)
+    with broker.connected(V5) as asker, edge.connected(V5) as service:
         service.subscribe("there/ask")
         asker.publish("here/ask", "?", 1, props={"response_topic": "here/reply"})
         assert service.take("?").props["response_topic"] == "here/reply", "[MQTT-3.3.2-15]"
@@ -47,15 +47,16 @@ def test_replies_return_in_both_directions_on_request(daemon, edge, tmp_path):
 
 @pytest.mark.parametrize("protocol", ["auto", "3.1.1"])
 def test_a_shared_line_takes_its_share_after_a_remote_restart(daemon, edge, tmp_path, protocol):
-    one = bridged(daemon, tmp_path, edge.port, "jobs in 1 hub/ $share/g/", "other in 1",
-                  more=[f"protocol = {protocol}"])
-    await_connected(one)
-    assert "'$share/g.test/jobs' is granted" in ctl_of(one).text("--json", "bridge", "test", "west")
+    broker = bridged(daemon, tmp_path, edge.port, "jobs in 1 hub/ $share/g/", "other in 1",
+                     more=[f"protocol = {protocol}"])
+    await_connected(broker)
+    assert "'$share/g.test/jobs' is granted" in ctl_of(broker).text("--json", "bridge", "test",
+                                                                    "west")
     edge.stop()
-    wait_until(lambda: bridge_of(one)["state"] != "connected", "the outage", one.text)
+    wait_until(lambda: bridge_of(broker)["state"] != "connected", "the outage", broker.text)
     edge.start()
-    await_connected(one)
-    with one.connected(V5) as here, edge.connected(V5) as member, edge.connected(V5) as sender:
+    await_connected(broker)
+    with broker.connected(V5) as here, edge.connected(V5) as member, edge.connected(V5) as sender:
         here.subscribe("hub/jobs")
         member.subscribe("$share/g/jobs")
         for number in range(10):
@@ -90,12 +91,13 @@ def test_bridge_down_ends_with_its_fault(daemon, edge, tmp_path, remedy):
 
 
 def test_a_bridge_to_this_broker_fails_its_test(daemon, tmp_path):
-    one = daemon()
-    with contextlib.closing(Address(one)) as proxy:
-        for port, more in ((one.port, []), (proxy.port, ["protocol = 3.1.1", "try_private = false"])):
+    broker = daemon()
+    with contextlib.closing(Address(broker)) as proxy:
+        for port, more in ((broker.port, []),
+                           (proxy.port, ["protocol = 3.1.1", "try_private = false"])):
             file = write_bridge(tmp_path / "b.conf", port, "t out 1", more=more)
-            ctl_of(one).text("config", "apply", "--bridges", file)
-            done = ctl_of(one).run("bridge", "test", "west")
+            ctl_of(broker).text("config", "apply", "--bridges", file)
+            done = ctl_of(broker).run("bridge", "test", "west")
             assert done.returncode == 1 and b"this broker itself" in done.stderr, done
 
 

@@ -34,18 +34,18 @@ def bridges(one):
 
 
 def await_bridges(sites):
-    wait_until(lambda: all(row["state"] == "connected" for one in sites for row in bridges(one)),
-               "the bridges", lambda: "\n".join(one.text() for one in sites))
+    wait_until(lambda: all(row["state"] == "connected" for site in sites for row in bridges(site)),
+               "the bridges", lambda: "\n".join(site.text() for site in sites))
 
 
 def await_empty(sites):
-    wait_until(lambda: all(row["queued"] == 0 for one in sites for row in bridges(one)),
-               "the end of what waits", lambda: str([bridges(one) for one in sites]))
+    wait_until(lambda: all(row["queued"] == 0 for site in sites for row in bridges(site)),
+               "the end of what waits", lambda: str([bridges(site) for site in sites]))
 
 
 def check_once(sites):
     """What is published at one site arrives at each once, in its order."""
-    readers = [one.connected(V5) for one in sites]
+    readers = [site.connected(V5) for site in sites]
     for reader in readers:
         reader.subscribe(("t/#", 2), ("state/#", 1))
     for qos in (1, 2, 0):
@@ -79,8 +79,8 @@ def test_a_ring_of_three_sites_takes_each_message_once(daemon, tmp_path):
     sites = [start(daemon, tmp_path, f"site{i}", ports[i], ports[(i + 1) % 3]) for i in range(3)]
     await_bridges(sites)
     check_once(sites)
-    assert sum(value(metrics(one), "tandemq_messages_duplicate_total") for one in sites) > 0
-    assert any(row["duplicates"] > 0 for one in sites for row in bridges(one))
+    assert sum(value(metrics(site), "tandemq_messages_duplicate_total") for site in sites) > 0
+    assert any(row["duplicates"] > 0 for site in sites for row in bridges(site))
 
 
 def test_a_ring_without_trust_loses_nothing_and_comes_to_rest(daemon, tmp_path):
@@ -89,7 +89,7 @@ def test_a_ring_without_trust_loses_nothing_and_comes_to_rest(daemon, tmp_path):
     sites = [start(daemon, tmp_path, f"site{i}", ports[i], ports[(i + 1) % 3],
                    options=["--auth.trust="]) for i in range(3)]
     await_bridges(sites)
-    readers = [one.connected(V5) for one in sites]
+    readers = [site.connected(V5) for site in sites]
     for reader in readers:
         reader.subscribe(("t/#", 1))
     with sites[0].connected(V5) as device:

@@ -69,9 +69,9 @@ def failure_of(daemon, file, step, why):
 
 
 def test_all_steps_of_a_bridge_that_works(daemon, site):
-    one = daemon(f"--bridge.file={site.file()}")
-    await_connected(one)
-    steps, _ = steps_of(one, 0)
+    broker = daemon(f"--bridge.file={site.file()}")
+    await_connected(broker)
+    steps, _ = steps_of(broker, 0)
     assert [row["step"] for row in steps] == ["files", "name", "TCP", "TLS", "CONNECT", "limits",
                                               "subscribe", "round trip", "not tested", "not tested"]
     assert "--publish=TOPIC" in steps[-2]["found"] and "a restart" in steps[-1]["found"]
@@ -134,14 +134,15 @@ def test_test_messages_pass_a_strict_site_and_leave_nothing(daemon, tmp_path):
     rules = tmp_path / "acl"
     rules.write_text("topic readwrite allowed/#\ntopic read #\n")
     other = daemon(f"--auth.acl_file={rules}")
-    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', other.port, 't/# both 2')}")
-    await_connected(one)
-    steps, _ = steps_of(one, 0, "--publish=allowed/test")
+    broker = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', other.port, 't/# both 2')}")
+    await_connected(broker)
+    steps, _ = steps_of(broker, 0, "--publish=allowed/test")
     assert [row["step"] for row in steps[-3:]] == ["round trip", "publish", "not tested"]
     assert other.ask("status")["retained"]["count"] == 0
     assert [row["client"] for row in other.ask_rows("sessions list")] == ["tandemq.west"]
-    assert "'publish' has failed: it refuses the message" in steps_of(one, 1, "--publish=other")[1]
-    assert "without wildcards" in steps_of(one, 1, "--publish=allowed/#")[1]
+    assert "'publish' has failed: it refuses the message" in steps_of(broker, 1,
+                                                                      "--publish=other")[1]
+    assert "without wildcards" in steps_of(broker, 1, "--publish=allowed/#")[1]
 
 
 def test_test_messages_pass_tls_to_mosquitto(daemon, site):
@@ -161,13 +162,13 @@ def test_the_standby_lacks_a_key_file(pair, site, tmp_path, monkeypatch):
         (tmp_path / name / "plant7.key").write_bytes(site.own.key.read_bytes())
         return ()
 
-    one = pair(f"--bridge.file={file}", own=own)
-    one.await_sync()
-    await_connected(one.primary)
-    steps, _ = steps_of(one.primary, 0)
+    cluster = pair(f"--bridge.file={file}", own=own)
+    cluster.await_sync()
+    await_connected(cluster.primary)
+    steps, _ = steps_of(cluster.primary, 0)
     assert [row["step"] for row in steps if row["node"] == "b"] == ["files", "name", "TCP", "TLS"]
     (tmp_path / "b" / "plant7.key").unlink()
-    steps, text = steps_of(one.primary, 1)
+    steps, text = steps_of(cluster.primary, 1)
     failed = [row for row in steps if row["result"] == "failed"]
     assert [(row["node"], row["step"]) for row in failed] == [("b", "files")]
     assert key in failed[0]["found"] and "node b" in text
@@ -175,15 +176,16 @@ def test_the_standby_lacks_a_key_file(pair, site, tmp_path, monkeypatch):
 
 def test_what_becomes_of_a_topic(daemon, tmp_path):
     file = write_bridge(tmp_path / "b.conf", free_port(), "line/# out 1 plant/ site7/", "cmd/# in 1")
-    one = daemon(f"--bridge.file={file}")
-    text = Ctl(one.directory / "admin.sock").text("bridge", "test", "west", "--topic=plant/line/t")
+    broker = daemon(f"--bridge.file={file}")
+    text = Ctl(broker.directory / "admin.sock").text("bridge", "test", "west",
+                                                     "--topic=plant/line/t")
     assert "goes out and is 'site7/line/t' there (topic = line/# out 1 plant/ site7/)" in text
     assert "published there: 'plant/line/t' does not come in" in text
 
 
 def test_the_columns_are_aligned(daemon, site):
-    one = daemon(f"--bridge.file={site.file()}")
-    titles, *rows = Ctl(one.directory / "admin.sock").text("bridge", "test", "west").splitlines()
+    broker = daemon(f"--bridge.file={site.file()}")
+    titles, *rows = Ctl(broker.directory / "admin.sock").text("bridge", "test", "west").splitlines()
     assert {re.search(" (ok|note) ", row).start(1) for row in rows} == {titles.index("RESULT")}
 
 

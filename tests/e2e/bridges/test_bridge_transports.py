@@ -68,7 +68,7 @@ def proxy_login(file, password):
 
 def bridge_option(directory, *addresses):
     file = directory / "bridges.conf"
-    file.write_text("\n".join(["[west]", *(f"address = {one}" for one in addresses),
+    file.write_text("\n".join(["[west]", *(f"address = {address}" for address in addresses),
                                "topic = up/# out 2", "topic = down/# in 2", *login_lines(directory),
                                ""]))
     return f"--bridge.file={file}"
@@ -100,37 +100,37 @@ def exchange(one, site, large_size=500_000):
     ("mqtt", True, ["proxy"]), ("mqtts", True, ["proxy", "TLS"])])
 def test_messages_cross_to_a_tandemq(daemon, hub, tinyproxy, tmp_path, scheme, proxied, expected):
     url = through(hub.urls[scheme], tinyproxy()) if proxied else hub.urls[scheme]
-    one = daemon(bridge_option(tmp_path, url))
-    exchange(one, hub)
-    assert [row["step"] for row in steps_of(one, 0)] == ["files", "name", "TCP", *expected,
-                                                         *MQTT_STEPS]
+    broker = daemon(bridge_option(tmp_path, url))
+    exchange(broker, hub)
+    assert [row["step"] for row in steps_of(broker, 0)] == ["files", "name", "TCP", *expected,
+                                                            *MQTT_STEPS]
 
 
 def test_messages_cross_a_websocket_of_mosquitto(daemon, mosquitto, tmp_path):
     port = free_port()
     site = mosquitto("allow_anonymous true", f"listener {port} 127.0.0.1", "protocol websockets",
                      "socket_domain ipv4")
-    one = daemon(bridge_option(tmp_path, f"ws://127.0.0.1:{port}/mqtt"))
-    exchange(one, site, 70_000)  # See findings/mosquitto_websocket_slow.sh.
+    broker = daemon(bridge_option(tmp_path, f"ws://127.0.0.1:{port}/mqtt"))
+    exchange(broker, site, 70_000)  # See findings/mosquitto_websocket_slow.sh.
 
 
 def test_a_failover_with_wss_behind_a_proxy_with_a_login(pair, hub, tinyproxy, tmp_path):
     proxy = tinyproxy(f"BasicAuth plant {PROXY_PASSWORD}")
     login = proxy_login(tmp_path / "proxy.password", PROXY_PASSWORD)
-    one = pair(bridge_option(tmp_path, through(hub.urls["wss"], proxy + login)))
-    one.await_sync()
-    exchange(one.primary, hub)
-    assert [row["step"] for row in steps_of(one.primary, 0) if row["node"] == "b"] == [
+    cluster = pair(bridge_option(tmp_path, through(hub.urls["wss"], proxy + login)))
+    cluster.await_sync()
+    exchange(cluster.primary, hub)
+    assert [row["step"] for row in steps_of(cluster.primary, 0) if row["node"] == "b"] == [
         "files", "name", "TCP", "proxy", "TLS", "WebSocket"]
     with hub.connected(V5) as there:
         there.subscribe(("up/numbers", 2))
-        with one.connected(V5) as here:
+        with cluster.connected(V5) as here:
             for number in range(30):
                 here.publish("up/numbers", str(number), 2)
-        one.await_sync()
-        one.kill()
-        one.launch()
-        with one.connected(V5) as here:
+        cluster.await_sync()
+        cluster.kill()
+        cluster.launch()
+        with cluster.connected(V5) as here:
             here.publish("up/numbers", "30", 2)
         for number in range(31):
             there.take(str(number))
@@ -140,15 +140,15 @@ def test_the_proxy_password_is_read_for_each_connection_and_never_shown(daemon, 
                                                                         tmp_path):
     file, wrong = tmp_path / "proxy.password", f"old{PROXY_PASSWORD}"
     proxy = tinyproxy(f"BasicAuth plant {PROXY_PASSWORD}") + proxy_login(file, wrong)
-    one = daemon(bridge_option(tmp_path, through(hub.urls["ws"], proxy)))
-    wait_until(lambda: "it refuses the login" in bridge_of(one).get("reason", ""), "the reason",
-               one.text)
-    shown = str(steps_of(one, 1))
+    broker = daemon(bridge_option(tmp_path, through(hub.urls["ws"], proxy)))
+    wait_until(lambda: "it refuses the login" in bridge_of(broker).get("reason", ""), "the reason",
+               broker.text)
+    shown = str(steps_of(broker, 1))
     file.write_text(f"{PROXY_PASSWORD}\n")
-    await_connected(one)
-    shown += ctl_of(one).text("bridge", "show", "--settings")
-    shown += ctl_of(one).text("bridge", "show", "west")
-    shown += one.text()
+    await_connected(broker)
+    shown += ctl_of(broker).text("bridge", "show", "--settings")
+    shown += ctl_of(broker).text("bridge", "show", "west")
+    shown += broker.text()
     assert PROXY_PASSWORD not in shown
     for password in (wrong, PROXY_PASSWORD):
         assert base64.b64encode(f"plant:{password}".encode()).decode() not in shown
@@ -169,8 +169,8 @@ def test_bridge_test_names_the_step_that_fails(daemon, hub, tinyproxy, tmp_path)
         (f"{ws}/other", "WebSocket", "404: it has no WebSocket at this path"),
         (f"ws://127.0.0.1:{hub.port}", "WebSocket", "this is not a WebSocket"),
     ]
-    one = daemon(bridge_option(tmp_path, *(address for address, _, _ in cases)))
-    failed = [row for row in steps_of(one, 1) if row["result"] == "failed"]
+    broker = daemon(bridge_option(tmp_path, *(address for address, _, _ in cases)))
+    failed = [row for row in steps_of(broker, 1) if row["result"] == "failed"]
     assert [row["step"] for row in failed] == [step for _, step, _ in cases]
     for row, (_, _, text) in zip(failed, cases):
         assert text in row["found"]
@@ -180,8 +180,8 @@ def test_the_proxy_gets_the_name_and_its_response_is_bounded(daemon, tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as server:
         server.settimeout(TIMEOUT_S)
         address = f"mqtt://hub.invalid?proxy=http://127.0.0.1:{server.getsockname()[1]}"
-        one = daemon(bridge_option(tmp_path, address))
+        broker = daemon(bridge_option(tmp_path, address))
         with server.accept()[0] as link, link.makefile("rb") as lines:
             assert lines.readline() == b"CONNECT hub.invalid:1883 HTTP/1.1\r\n"
             link.sendall(b"HTTP/1.1 200 OK\r\nServer: " + b"x" * 17_000)
-            one.await_text("it sends no valid HTTP response")
+            broker.await_text("it sends no valid HTTP response")

@@ -37,10 +37,11 @@ def test_messages_go_both_ways_with_other_names(daemon, tmp_path):
     edge = Edge(tmp_path, None)
     file = write_bridge(tmp_path / "b.conf", edge.port, 'line/# out 1 plant/ site7/',
                         'cmd/# in 1 "" site7/', "both/# both 1", "q0 out 0")
-    one = daemon(f"--bridge.file={file}", ANY_PORT)
+    broker = daemon(f"--bridge.file={file}", ANY_PORT)
     try:
-        await_connected(one)
-        with (one.connected(V5) as here, one.connected(V5) as press, Client(edge.port, V5) as there,
+        await_connected(broker)
+        with (broker.connected(V5) as here, broker.connected(V5) as press,
+              Client(edge.port, V5) as there,
               Client(edge.port, V5) as pump):
             there.connect()
             pump.connect()
@@ -58,19 +59,19 @@ def test_messages_go_both_ways_with_other_names(daemon, tmp_path):
                 assert {end.take().payload for _ in range(2)} == {b"from here", b"from there"}
             here.expect_silence()
             there.expect_silence()
-        assert value(metrics(one), "tandemq_bridge_up", bridge="west") == 1
-        assert bridge_of(one)["received"] == 2
+        assert value(metrics(broker), "tandemq_bridge_up", bridge="west") == 1
+        assert bridge_of(broker)["received"] == 2
     finally:
         edge.stop()
 
 
 def test_nothing_is_lost_when_either_side_dies(pair, tmp_path):
     edge = Edge(tmp_path, None)
-    one = pair(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, *ROWS)}")
-    one.await_sync()
-    sites = OwnSites(tmp_path, one, edge)
+    cluster = pair(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, *ROWS)}")
+    cluster.await_sync()
+    sites = OwnSites(tmp_path, cluster, edge)
     try:
-        sites.survive(one.kill, sites.restart_edge, one.kill)
+        sites.survive(cluster.kill, sites.restart_edge, cluster.kill)
     finally:
         sites.close()
 
@@ -78,59 +79,60 @@ def test_nothing_is_lost_when_either_side_dies(pair, tmp_path):
 def test_a_backlog_for_an_unreachable_site_stops_no_client(daemon, tmp_path):
     port = free_port()
     file = write_bridge(tmp_path / "b.conf", port, "a out 1")
-    one = daemon(f"--bridge.file={file}", "--queue_full=block",
-                 "--limits.bridge_queued_messages=100")
-    wait_until(lambda: "cannot be reached" in bridge_of(one).get("reason", ""), "the reason", one.text)
-    with one.connected(V5) as client:
+    broker = daemon(f"--bridge.file={file}", "--queue_full=block",
+                    "--limits.bridge_queued_messages=100")
+    wait_until(lambda: "cannot be reached" in bridge_of(broker).get("reason", ""), "the reason",
+               broker.text)
+    with broker.connected(V5) as client:
         client.publish("a", "early", 1)
     (tmp_path / "edge").mkdir()
     edge = Edge(tmp_path / "edge", None)
     write_bridge(file, edge.port, "a out 1")
-    assert Ctl(one.directory / "admin.sock").run("config", "reload").returncode == 0
-    await_connected(one)
-    wait_until(lambda: bridge_of(one)["queued"] == 0, "the early message to leave", one.text)
+    assert Ctl(broker.directory / "admin.sock").run("config", "reload").returncode == 0
+    await_connected(broker)
+    wait_until(lambda: bridge_of(broker)["queued"] == 0, "the early message to leave", broker.text)
     with Client(edge.port, V5) as there:
         there.connect()
         there.subscribe(("a", 1))
-        client = one.connected(V5)
+        client = broker.connected(V5)
         client.publish("a", "first", 1)
         there.take("first")
         client.drop()
-    wait_until(lambda: bridge_of(one)["queued"] == 0, "the acknowledgement", one.text)
-    assert bridge_of(one)["sent"] == 2
+    wait_until(lambda: bridge_of(broker)["queued"] == 0, "the acknowledgement", broker.text)
+    assert bridge_of(broker)["sent"] == 2
     edge.kill()
-    wait_until(lambda: bridge_of(one)["state"] != "connected", "the loss", one.text)
-    with one.connected(V5) as client:
+    wait_until(lambda: bridge_of(broker)["state"] != "connected", "the loss", broker.text)
+    with broker.connected(V5) as client:
         for n in range(150):
             client.publish("a", str(n), 1)
-    assert bridge_of(one)["queued"] == 100
-    pause(one)  # Until there is a subscriber.
+    assert bridge_of(broker)["queued"] == 100
+    pause(broker)  # Until there is a subscriber.
     edge.start()
     with Client(edge.port, V5) as there:
         there.connect()
         there.subscribe(("a", 1))
-        act(one, "resume")
+        act(broker, "resume")
         for n in range(50, 150):
             there.take(str(n))
     edge.stop()
     # Without its bridge the session is left, and somebody has to decide.
     file.write_text("")
-    assert Ctl(one.directory / "admin.sock").run("config", "reload").returncode == 0
-    one.await_text("no longer has the bridge 'west'")
+    assert Ctl(broker.directory / "admin.sock").run("config", "reload").returncode == 0
+    broker.await_text("no longer has the bridge 'west'")
 
 
 def test_a_message_that_is_too_large_for_the_site_holds_up_none(daemon, tmp_path):
     edge = Edge(tmp_path, None, "max_packet_size 1000")
-    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 'a out 1')}")
+    broker = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 'a out 1')}")
     try:
-        await_connected(one)
-        with one.connected(V5) as sender, Client(edge.port, V5) as there:
+        await_connected(broker)
+        with broker.connected(V5) as sender, Client(edge.port, V5) as there:
             there.connect()
             there.subscribe(("a", 1))
             sender.publish("a", "x" * 2_000, 1)
             sender.publish("a", "small", 1)
             there.take("small")
-        one.await_text("'$bridge/west/refused': it is larger than the other site accepts")
+        broker.await_text("'$bridge/west/refused': it is larger than the other site accepts")
     finally:
         edge.stop()
 
@@ -149,20 +151,21 @@ def test_tls_and_passwords(daemon, tmp_path):
     file = write_bridge(tmp_path / "b.conf", port, "a out 1", scheme="mqtts",
                         more=("user = plant7", f"password_file = {secret}"),
                         query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
-    one = daemon(f"--bridge.file={file}")
+    broker = daemon(f"--bridge.file={file}")
     try:
-        wait_until(lambda: bridge_of(one)["state"] == "refused", "the refusal", one.text)
-        assert "check user, password_file" in bridge_of(one)["reason"]
+        wait_until(lambda: bridge_of(broker)["state"] == "refused", "the refusal", broker.text)
+        assert "check user, password_file" in bridge_of(broker)["reason"]
         secret.write_text("right\n")
         write_bridge(file, port, "a out 1", "b out 1", scheme="mqtts",
                      more=("user = plant7", f"password_file = {secret}"),
                      query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
-        assert Ctl(one.directory / "admin.sock").run("config", "reload").returncode == 0
-        await_connected(one)
+        assert Ctl(broker.directory / "admin.sock").run("config", "reload").returncode == 0
+        await_connected(broker)
         # Somebody else's certificate.
         write_bridge(file, port, "a out 1", scheme="mqtts", query="")
-        assert Ctl(one.directory / "admin.sock").run("config", "reload").returncode == 0
-        wait_until(lambda: "its certificate is refused" in bridge_of(one).get("reason", ""), "the reason")
+        assert Ctl(broker.directory / "admin.sock").run("config", "reload").returncode == 0
+        wait_until(lambda: "its certificate is refused" in bridge_of(broker).get("reason", ""),
+                   "the reason")
     finally:
         edge.stop()
 
@@ -182,19 +185,19 @@ def test_a_wrong_file_is_named(tmp_path, line, complaint):
 def test_neither_site_can_change_the_name_of_this_one(daemon, tmp_path):
     edge = Edge(tmp_path, None)
     file = write_bridge(tmp_path / "b.conf", edge.port, '# in 1 "" hub/', "up out 1")
-    one = daemon(f"--bridge.file={file}")
+    broker = daemon(f"--bridge.file={file}")
     try:
-        await_connected(one)
-        with one.connected(V5) as here, Client(edge.port, V5) as there:
+        await_connected(broker)
+        with broker.connected(V5) as here, Client(edge.port, V5) as there:
             there.connect()
             there.subscribe(("up", 1))
             here.subscribe(("down", 1))
             there.publish("hub/$bridge/site", "x" * 66000, 1, retain=True)
             there.publish("hub/down", "behind it", 1)
             here.take("behind it")
-            assert [row["topic"] for row in one.ask_rows("drops")
+            assert [row["topic"] for row in broker.ask_rows("drops")
                     if row.get("reason") == "reserved_topic"] == ["$bridge/site"]
-            name = one.ask("bridge rename-site")["result"].split()[-1]
+            name = broker.ask("bridge rename-site")["result"].split()[-1]
             here.publish("up", "renamed", 1)
             assert name in str(there.take("renamed").props)
     finally:
@@ -202,6 +205,6 @@ def test_neither_site_can_change_the_name_of_this_one(daemon, tmp_path):
 
 
 def test_the_client_ids_of_bridges_are_taken(daemon):
-    one = daemon()
-    with Client(one.port, V5) as client:
+    broker = daemon()
+    with Client(broker.port, V5) as client:
         client.connect("$bridge/west", reason=0x85)

@@ -127,7 +127,7 @@ def test_replay_publishes_the_records_of_a_period(kafka, kafka_site):
                                 "history")
         assert (done.returncode, done.stdout) == (0, "Published 3 messages below history.\n"), done
         messages = site.expect(reader, b"at since", b"within", b"other partition")
-        assert [(one.topic, one.qos) for one in messages] == [
+        assert [(message.topic, message.qos) for message in messages] == [
             ("history/hall/0", 1), ("history/hall/0", 1), ("history/hall/1", 1)]
         assert site.sink.replay("--since=90m", plant, "history").returncode == 0
         site.expect(reader, b"recent")

@@ -54,9 +54,9 @@ def test_a_message_becomes_one_record_in_the_topic_of_the_first_match(kafka, kaf
     assert int(number) > 0
 
     others = site.exported(plant, 3)
-    assert sorted((one.key, one.value) for one in others) == [
+    assert sorted((other.key, other.value) for other in others) == [
         (b"hall/empty", b""), (b"hall/far", b"bridged"), (b"hall/fast", b"QoS 0")]
-    assert [one.timestamp for one in others if one.key == b"hall/far"] == [published_ms]
+    assert [other.timestamp for other in others if other.key == b"hall/far"] == [published_ms]
 
     records = site.exported(spread, 3 * len(JAVA_HASHES))
     for topic, java_hash in JAVA_HASHES.items():
@@ -144,7 +144,7 @@ def test_at_least_once_needs_no_transactions(kafka, kafka_site):
     records = site.exported(plant, 20)
     assert values(records) == numbered(20)
     assert kafka.offset(plant) == 20  # A commit marker would take an offset.
-    assert len({dict(one.headers)["tandemq-message"] for one in records}) == 20
+    assert len({dict(record.headers)["tandemq-message"] for record in records}) == 20
     assert site.sink.says("%7|")  # A line of librdkafka's own log.
 
     done = site.sink.check()

@@ -114,13 +114,14 @@ def test_two_pairs_with_one_name_are_reported_and_lose_nothing(kafka, kafka_site
 
 def test_both_nodes_show_the_problems_of_the_sinks_beside_the_standby(kafka, kafka_site, pair,
                                                                       tmp_path):
-    one, plant = pair(ANY_PORT), kafka.topic()
-    one.await_sync()
-    serving = kafka_site(f"out = hall/# {plant}", broker=one.primary)
-    waiting = kafka_site(f"out = hall/# {plant}", broker=one.standby, name=serving.name,
+    cluster, plant = pair(ANY_PORT), kafka.topic()
+    cluster.await_sync()
+    serving = kafka_site(f"out = hall/# {plant}", broker=cluster.primary)
+    waiting = kafka_site(f"out = hall/# {plant}", broker=cluster.standby, name=serving.name,
                          settings={"no.such.setting": 1})
-    serving.await_problem("standby_sink", f"'{one.standby.name}'", "no.such.setting")
-    waiting.until(lambda: "no.such.setting" in findings(one.standby, "standby_sink"), "the problem")
+    serving.await_problem("standby_sink", f"'{cluster.standby.name}'", "no.such.setting")
+    waiting.until(lambda: "no.such.setting" in findings(cluster.standby, "standby_sink"),
+                  "the problem")
     serving.await_subscription()
     serving.publish("hall/1", b"1")
     assert values(serving.exported(plant, 1)) == [b"1"]
@@ -132,12 +133,12 @@ def test_both_nodes_show_the_problems_of_the_sinks_beside_the_standby(kafka, kaf
     serving.await_resolved("standby_sink")
     waiting.until(lambda: not waiting.problems(), "the end of the problem")
 
-    other = SinkProcess(SINK, tmp_path / "postgresql", one.standby.port,
+    other = SinkProcess(SINK, tmp_path / "postgresql", cluster.standby.port,
                         f"database = host=127.0.0.1 port={free_port()} dbname=plant user=sink")
     other.start()
     try:
-        for node in one.nodes:
-            one.until(lambda n=node: "Connection refused" in findings(n, "standby_sink"),
-                      f"the problem on {node.name}")
+        for node in cluster.nodes:
+            cluster.until(lambda n=node: "Connection refused" in findings(n, "standby_sink"),
+                          f"the problem on {node.name}")
     finally:
         other.stop()

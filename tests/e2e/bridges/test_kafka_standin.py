@@ -91,7 +91,7 @@ def test_a_reader_sees_only_committed_records(kafka, topic):
     for value, commit in ((b"first", True), (b"aborted", False), (b"second", True)):
         kafka.transact(topic, [value], commit, producer)
     leave_open(kafka, topic, producer, b"open")
-    assert [(one.offset, one.value) for one in kafka.await_records(topic, 2)] == [
+    assert [(record.offset, record.value) for record in kafka.await_records(topic, 2)] == [
         (0, b"first"), (4, b"second")]
     assert values(kafka, topic, committed=False) == [b"first", b"aborted", b"second", b"open"]
     assert values(kafka, topic, start={0: 2}) == [b"second"]
@@ -106,7 +106,8 @@ def test_a_second_producer_with_the_same_id_fences_the_first(kafka, topic):
     error = failure(first.commit_transaction, TIMEOUT_S)
     assert error.code() == KafkaError._FENCED and error.fatal()
     kafka.transact(topic, [b"new"], producer=second)
-    assert [(one.offset, one.value) for one in kafka.await_records(topic, 1)] == [(2, b"new")]
+    assert [(record.offset, record.value)
+            for record in kafka.await_records(topic, 1)] == [(2, b"new")]
 
 
 @pytest.mark.once
@@ -121,7 +122,7 @@ def test_an_open_transaction_hides_later_commits_of_others(kafka, topic):
     kafka.transact(topic, [b"ours"])
     assert fetch(kafka.leader(topic), topic, 0) == (Error.NONE, b"")
     other.commit_transaction(TIMEOUT_S)
-    assert [one.value for one in kafka.await_records(topic, 2)] == [b"theirs", b"ours"]
+    assert [record.value for record in kafka.await_records(topic, 2)] == [b"theirs", b"ours"]
 
 
 @pytest.mark.once
@@ -255,7 +256,7 @@ def test_lost_responses_and_a_restart_double_nothing(kafka, topic):
     kafka.start()
     producer.commit_transaction(TIMEOUT_S)
     assert kafka.stats()["lost"] == lost + 2
-    assert [one.value for one in kafka.await_records(topic, 1)] == [b"once"]
+    assert [record.value for record in kafka.await_records(topic, 1)] == [b"once"]
 
 
 @pytest.mark.once

@@ -141,11 +141,11 @@ class Publisher(threading.Thread):
 
 @pytest.mark.scaled
 def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_path):
-    one = pair()
-    one.await_sync()
-    sinks = {node: Sink(tmp_path / node.name, node.port, postgres) for node in one.nodes}
-    wait_until(lambda: subscribed(one.primary), "the sink", sinks[one.primary].text)
-    publishers = [Publisher(one, qos, MESSAGES // 2) for qos in (1, 2)]
+    cluster = pair()
+    cluster.await_sync()
+    sinks = {node: Sink(tmp_path / node.name, node.port, postgres) for node in cluster.nodes}
+    wait_until(lambda: subscribed(cluster.primary), "the sink", sinks[cluster.primary].text)
+    publishers = [Publisher(cluster, qos, MESSAGES // 2) for qos in (1, 2)]
     for publisher in publishers:
         publisher.start()
 
@@ -155,24 +155,24 @@ def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_pat
 
     for number in range(KILLS):
         wait_until(lambda n=number: done() >= MESSAGES * (n + 1) // (KILLS + 1), "messages",
-                   one.text)
+                   cluster.text)
         if number % 3 == 0:
-            serving = sinks[one.primary]
+            serving = sinks[cluster.primary]
             serving.kill()
             serving.start()
         elif number % 3 == 1:
             postgres.kill()
             postgres.start()
         else:
-            one.await_sync()
-            one.kill()
-            one.launch()
-    wait_until(lambda: done() == MESSAGES, "all acknowledgements", one.text)
+            cluster.await_sync()
+            cluster.kill()
+            cluster.launch()
+    wait_until(lambda: done() == MESSAGES, "all acknowledgements", cluster.text)
     for publisher in publishers:
         publisher.join()
     wait_until(lambda: postgres.count() >= MESSAGES, "all rows",
-               lambda: f"{postgres.count()} rows\n{sinks[one.primary].text()}")
-    await_empty_queues(one.primary)
+               lambda: f"{postgres.count()} rows\n{sinks[cluster.primary].text()}")
+    await_empty_queues(cluster.primary)
 
     for publisher in publishers:
         seen = collections.Counter()
@@ -193,11 +193,11 @@ def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_pat
 
 
 def test_messages_that_come_one_by_one_share_their_transactions(daemon, postgres, sink):
-    one = daemon()
-    sink(one)
-    wait_until(lambda: subscribed(one), "the subscription")
+    broker = daemon()
+    sink(broker)
+    wait_until(lambda: subscribed(broker), "the subscription")
     began = time.monotonic()
-    with one.connected() as client:
+    with broker.connected() as client:
         for number in range(300):
             client.publish("hall", b"%d" % number, 1)
     wait_until(lambda: postgres.count() == 300, "the rows")
@@ -206,9 +206,9 @@ def test_messages_that_come_one_by_one_share_their_transactions(daemon, postgres
 
 
 def test_any_payload_is_in_the_table_and_stops_none_behind_it(daemon, postgres, sink):
-    one = daemon()
-    sink(one)
-    wait_until(lambda: subscribed(one), "the subscription")
+    broker = daemon()
+    sink(broker)
+    wait_until(lambda: subscribed(broker), "the subscription")
     payloads = {
         "empty": b"", "number": b"21.5", "json": b'{"t": 21.5}', "truth": b"true",
         "bytes": bytes(range(256)), "null": b'{"a": "\\u0000"}', "mark": b"\xef\xbb\xbf{}",
@@ -216,7 +216,7 @@ def test_any_payload_is_in_the_table_and_stops_none_behind_it(daemon, postgres, 
         "huge": b"1" * 200_000,  # No number that PostgreSQL has.
         "zero": b'{"t": 21.5}\0', "latin": b'{"t": "21 \xb0C"}', "tiny": b'{"t": 1e-20000}',
         "last": b"ON"}
-    with one.connected() as client:
+    with broker.connected() as client:
         for topic, payload in payloads.items():
             client.publish(topic, payload, 1)
         client.publish("fast", b"1", 0)
@@ -238,32 +238,33 @@ def test_any_payload_is_in_the_table_and_stops_none_behind_it(daemon, postgres, 
 
 
 def test_refused_rows_are_kept_and_reported_until_they_are_replayed(daemon, postgres, sink):
-    one = daemon()
-    program = sink(one)
+    broker = daemon()
+    program = sink(broker)
     program.await_text("The database accepts rows")
     postgres.sql("""ALTER TABLE mqtt ADD CONSTRAINT small CHECK (value < 100);
         CREATE UNIQUE INDEX ON mqtt (payload); ALTER TABLE mqtt ENABLE ROW LEVEL SECURITY,
         FORCE ROW LEVEL SECURITY; CREATE POLICY open ON mqtt USING (topic <> 'closed')""")
-    wait_until(lambda: subscribed(one), "the subscription")
-    with one.connected() as client:
+    wait_until(lambda: subscribed(broker), "the subscription")
+    with broker.connected() as client:
         # Random letters, for others are compressed.
         long_topic = random.Random(1).randbytes(4_500).hex()
         for topic, payload in (("a", "100"), ("a", "1"), (long_topic, "2"), ("closed", "3"),
                                ("a", "4"), ("a", "101")):
             client.publish(topic, payload, 1)
-    await_empty_queues(one)
+    await_empty_queues(broker)
     assert postgres.sql("SELECT value FROM mqtt ORDER BY id") == [["1"], ["4"]]
     kept = dict(postgres.sql("SELECT value, reason FROM mqtt_refused"))
     assert len(kept) == 4 and '"small"' in kept["100"] and '"small"' in kept["101"]
     assert "index row" in kept["2"] and "row-level security" in kept["3"]
-    wait_until(lambda: "mqtt_refused holds 4" in problem(one, "sink_refused_rows"), "the problem")
+    wait_until(lambda: "mqtt_refused holds 4" in problem(broker, "sink_refused_rows"),
+               "the problem")
 
     postgres.sql("ALTER TABLE mqtt DROP CONSTRAINT small; DELETE FROM mqtt_refused WHERE value = 2")
     postgres.sql(re.search(r"```\n(WITH replayed.*?)```", (ROOT / "docs/guides/postgresql.md").read_text(),
                            re.DOTALL)[1])
     assert postgres.sql("SELECT json FROM mqtt ORDER BY id") == [
         ["100"], ["1"], ["3"], ["4"], ["101"]]
-    wait_until(lambda: not problem(one, "sink_refused_rows"), "the end of the problem")
+    wait_until(lambda: not problem(broker, "sink_refused_rows"), "the end of the problem")
 
 
 RAISE = """CREATE OR REPLACE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS
@@ -284,30 +285,30 @@ TABLE_FAULTS = [
 
 def test_messages_wait_while_the_table_refuses_everything(daemon, postgres, sink):
     create_table(postgres)
-    one = daemon()
-    program = sink(one)
-    wait_until(lambda: subscribed(one), "the subscription")
-    with one.connected() as client:
+    broker = daemon()
+    program = sink(broker)
+    wait_until(lambda: subscribed(broker), "the subscription")
+    with broker.connected() as client:
         for done, (fault, repair, text) in enumerate(TABLE_FAULTS, 1):
             postgres.sql(fault)
             for number in range(50):
                 client.publish("a", str(number), 1)
-            wait_until(lambda t=text: t in problem(one, "sink_stalled"), text, program.text)
+            wait_until(lambda t=text: t in problem(broker, "sink_stalled"), text, program.text)
             postgres.sql(repair)
-            wait_until(lambda: not problem(one, "sink_stalled"), "the end of the problem")
-            await_empty_queues(one)
+            wait_until(lambda: not problem(broker, "sink_stalled"), "the end of the problem")
+            await_empty_queues(broker)
             assert postgres.count() == 50 * done
     assert postgres.sql("SELECT to_regclass('mqtt_refused') IS NULL") == [["t"]]
 
 
 def test_a_refused_subscription_is_reported_and_repeated(daemon, postgres, sink):
-    one = daemon()
-    program = sink(one, "topic = restricted/a")
-    wait_until(lambda: "restricted/a" in problem(one, "sink_unsubscribed"), "the problem")
-    (one.directory / "acl").write_text(profile.RULES.replace("topic deny restricted/#\n", ""))
-    reload(one)
-    wait_until(lambda: not problem(one, "sink_unsubscribed"), "the subscription", program.text)
-    with one.connected() as client:
+    broker = daemon()
+    program = sink(broker, "topic = restricted/a")
+    wait_until(lambda: "restricted/a" in problem(broker, "sink_unsubscribed"), "the problem")
+    (broker.directory / "acl").write_text(profile.RULES.replace("topic deny restricted/#\n", ""))
+    reload(broker)
+    wait_until(lambda: not problem(broker, "sink_unsubscribed"), "the subscription", program.text)
+    with broker.connected() as client:
         client.publish("restricted/a", b"1", 1)
     wait_until(lambda: postgres.count() == 1, "the row", program.text)
 
@@ -349,23 +350,23 @@ def test_a_bridged_message_has_its_time_of_publication_and_one_row(pair, postgre
 def test_a_database_without_unicode_stops_at_no_character(daemon, postgres, sink, encoding, stored):
     name = f"{encoding.lower()}_{profile.threads}"  # The variants share the server.
     postgres.sql(f"CREATE DATABASE {name} OWNER sink ENCODING {encoding} TEMPLATE template0")
-    one = daemon()
-    sink(one, f"database = host=127.0.0.1 port={postgres.port} dbname={name} user=sink")
-    wait_until(lambda: subscribed(one), "the subscription")
-    with one.connected() as client:
+    broker = daemon()
+    sink(broker, f"database = host=127.0.0.1 port={postgres.port} dbname={name} user=sink")
+    wait_until(lambda: subscribed(broker), "the subscription")
+    with broker.connected() as client:
         for topic, payload in (("a", '"\\u00b0"'), ("a", '"\\u20ac"'), ("\u20ac", "text")):
             client.publish(topic, payload, 1)
-    await_empty_queues(one)
+    await_empty_queues(broker)
     assert postgres.sql("SELECT count(*), count(json) FROM mqtt WHERE topic = 'a'", name) == [
         ["2", stored]]
 
 
 def test_messages_wait_while_the_database_is_away(daemon, postgres, sink):
-    one = daemon("--queue_full=reject", "--limits.max_queued_messages=10")
-    program = sink(one)
-    wait_until(lambda: subscribed(one), "the subscription")
+    broker = daemon("--queue_full=reject", "--limits.max_queued_messages=10")
+    program = sink(broker)
+    wait_until(lambda: subscribed(broker), "the subscription")
     postgres.kill()
-    with one.connected() as client:
+    with broker.connected() as client:
         for number in range(3_000):
             client.publish("a", str(number), 1)
     program.await_text("The database accepts no rows, so messages wait in the broker: ")
@@ -375,11 +376,11 @@ def test_messages_wait_while_the_database_is_away(daemon, postgres, sink):
 
 
 def test_what_is_wrong_with_the_database_is_said_and_can_be_mended(daemon, postgres, sink):
-    one = daemon()
-    program = sink(one, password="wrong")
+    broker = daemon()
+    program = sink(broker, password="wrong")
     program.await_text('password authentication failed for user "sink"')
-    with one.connected() as client:
-        wait_until(lambda: subscribed(one), "the subscription")
+    with broker.connected() as client:
+        wait_until(lambda: subscribed(broker), "the subscription")
         client.publish("a", b"1", 1)
         program.password_file.write_text("right\n")
         wait_until(lambda: postgres.count() == 1, "the row", program.text)
@@ -396,10 +397,10 @@ def test_a_full_disk_of_the_database_is_said_and_loses_nothing(daemon, tmp_path)
         postgres.sql(f"CREATE TABLESPACE small LOCATION '{postgres.small_disk}'", "postgres")
         postgres.sql("GRANT CREATE ON TABLESPACE small TO sink; "
                      "ALTER ROLE sink SET default_tablespace = small", "postgres")
-        one = daemon()
-        program = Sink(tmp_path / "sink", one.port, postgres)
-        wait_until(lambda: subscribed(one), "the subscription")
-        with one.connected() as client:
+        broker = daemon()
+        program = Sink(tmp_path / "sink", broker.port, postgres)
+        wait_until(lambda: subscribed(broker), "the subscription")
+        with broker.connected() as client:
             # Otherwise the first batch could be larger than the disk.
             client.publish("a", os.urandom(100_000), 1)
             wait_until(lambda: postgres.count() == 1, "the first row", program.text)
@@ -419,10 +420,10 @@ def test_a_table_of_partitions_works_and_a_missing_one_loses_nothing(daemon, pos
     postgres.sql("""CREATE TABLE mqtt (time timestamptz NOT NULL, topic text NOT NULL, value float8,
         json jsonb, payload bytea NOT NULL, cluster text NOT NULL, id bigint NOT NULL,
         UNIQUE (time, cluster, id)) PARTITION BY RANGE (time); ALTER TABLE mqtt OWNER TO sink""")
-    one = daemon()
-    program = sink(one)
-    wait_until(lambda: subscribed(one), "the subscription")
-    with one.connected() as client:
+    broker = daemon()
+    program = sink(broker)
+    wait_until(lambda: subscribed(broker), "the subscription")
+    with broker.connected() as client:
         client.publish("a", b"1", 1)
     program.await_text("create a partition for the time of these messages")
     postgres.sql("CREATE TABLE mqtt_rest PARTITION OF mqtt DEFAULT; GRANT ALL ON mqtt_rest TO sink")
@@ -430,19 +431,19 @@ def test_a_table_of_partitions_works_and_a_missing_one_loses_nothing(daemon, pos
 
 
 def test_topics_that_are_no_longer_wanted_are_unsubscribed(daemon, postgres, sink):
-    one = daemon()
-    program = sink(one, "topic = a", "topic = b/#")
-    wait_until(lambda: subscribed(one), "the subscription")
+    broker = daemon()
+    program = sink(broker, "topic = a", "topic = b/#")
+    wait_until(lambda: subscribed(broker), "the subscription")
     program.stop()
     program.conf.write_text(program.conf.read_text().replace("topic = a\n", "topic = c\n"))
     program.start()
 
     def filters():
-        rows = one.ask_rows("subscriptions list")
+        rows = broker.ask_rows("subscriptions list")
         return {row["filter"] for row in rows if row.get("client") == "$sink/postgresql"}
 
     wait_until(lambda: filters() == {"b/#", "c"}, "the new subscriptions", program.text)
-    with one.connected() as client:
+    with broker.connected() as client:
         for topic in ("a", "b/1", "c"):
             client.publish(topic, b"1", 1)
     wait_until(lambda: postgres.count() == 2, "the rows")
@@ -454,32 +455,32 @@ def test_the_login_of_the_broker_is_said_to_be_wrong(daemon, postgres, sink, tmp
     subprocess.run(["mosquitto_passwd", "-b", "-c", passwords, "sink", "right"], check=True,
                    stderr=subprocess.DEVNULL)
     secret.write_text("wrong\n")
-    one = daemon(f"--auth.password_file={passwords}", "--auth.anonymous=false",
-                 "--auth.trust=sink user sink")
-    program = sink(one, "broker.user = sink", f"broker.password_file = {secret}")
+    broker = daemon(f"--auth.password_file={passwords}", "--auth.anonymous=false",
+                    "--auth.trust=sink user sink")
+    program = sink(broker, "broker.user = sink", f"broker.password_file = {secret}")
     program.await_text("check broker.user and broker.password_file")
     program.stop()
     secret.write_text("right\n")
     program.start()
-    wait_until(lambda: subscribed(one), "the subscription", program.text)
+    wait_until(lambda: subscribed(broker), "the subscription", program.text)
 
 
 def test_the_sink_connects_with_tls_and_verifies_the_broker(daemon, postgres, sink, tmp_path):
     authority, port = Authority(tmp_path / "authority"), free_port()
     served, own = authority.issue("broker"), authority.issue(profile.USER)
-    one = daemon(f"--listener=mqtts://127.0.0.1:{port}?cert={served.cert}&key={served.key}"
-                 f"&ca={authority.pem}&client_cert=required")
+    broker = daemon(f"--listener=mqtts://127.0.0.1:{port}?cert={served.cert}&key={served.key}"
+                    f"&ca={authority.pem}&client_cert=required")
     lines = (f"broker = mqtts://127.0.0.1:{port}", f"broker.cert = {own.cert}",
              f"broker.key = {own.key}")
-    program = sink(one, *lines, f"broker.ca = {authority.pem}")
-    wait_until(lambda: subscribed(one), "the subscription", program.text)
-    with one.connected() as client:
+    program = sink(broker, *lines, f"broker.ca = {authority.pem}")
+    wait_until(lambda: subscribed(broker), "the subscription", program.text)
+    with broker.connected() as client:
         client.publish("hall", b"1", 1)
     wait_until(lambda: postgres.count() == 1, "the row", program.text)
-    await_empty_queues(one)
+    await_empty_queues(broker)
 
     other = Authority(tmp_path / "other")
-    distrustful = sink(one, *lines, f"broker.ca = {other.pem}")
+    distrustful = sink(broker, *lines, f"broker.ca = {other.pem}")
     distrustful.await_text("its certificate is refused")
     assert "normal on a standby" not in distrustful.text()
 

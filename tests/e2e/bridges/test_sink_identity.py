@@ -28,13 +28,13 @@ def test_only_the_unix_user_of_the_sink_gets_a_sink_id(tmp_path):
     require(OTHER_USER)
     users = tmp_path / "passwd"
     users.write_text(f"root:x:0:0::/root:/bin/sh\ntandemq-sink:x:{SINK_UID}:{SINK_UID}::/:\n")
-    one = Daemon([OPEN], lambda _: ["unshare", "--mount", "sh", "-c", WITH_USERS, "sh", users])
-    proxy = Address(one)
+    broker = Daemon([OPEN], lambda _: ["unshare", "--mount", "sh", "-c", WITH_USERS, "sh", users])
+    proxy = Address(broker)
     try:
-        assert accepts(SINK_UID, one.port)
-        assert not accepts(SINK_UID - 1, one.port)
+        assert accepts(SINK_UID, broker.port)
+        assert not accepts(SINK_UID - 1, broker.port)
         assert not accepts(SINK_UID, proxy.port)
-        one.await_text("auth.trust = sink user NAME")
+        broker.await_text("auth.trust = sink user NAME")
     finally:
         proxy.close()
-        stop_and_remove([one])
+        stop_and_remove([broker])

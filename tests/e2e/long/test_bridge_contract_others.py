@@ -33,13 +33,13 @@ def test_an_idle_bridge_reports_a_line_that_swallows_everything(pair, tmp_path):
             file = tmp_path / "b.conf"
             file.write_text(f"[west]\naddress = mqtt://{line.address()}\ntopic = t in 1\n")
             nodes = pair(f"--bridge.file={file}")
-            one = nodes.primary
-            await_connected(one)
+            node = nodes.primary
+            await_connected(node)
             network.ip("b", f"route replace blackhole {far.ADDRESSES[0]} metric 0")
             began = time.monotonic()
-            wait_until(lambda: "gone silent" in str(one.ask_rows("problems")), "the problem")
+            wait_until(lambda: "gone silent" in str(node.ask_rows("problems")), "the problem")
             print(f"reported after {time.monotonic() - began:.1f} s")
-            assert bridge_of(one)["state"] == "stalled"
+            assert bridge_of(node)["state"] == "stalled"
             nodes.stop()  # The end of the network would kill them.
 
 

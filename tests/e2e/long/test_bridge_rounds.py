@@ -20,18 +20,18 @@ ROUNDS = 20
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_rounds(pair, tmp_path, version):
-    one = pair()
-    one.await_sync()
-    sites = Sites(tmp_path, one, *VERSIONS[version])
+    cluster = pair()
+    cluster.await_sync()
+    sites = Sites(tmp_path, cluster, *VERSIONS[version])
 
     def fail_over():
-        one.await_sync()
-        one.kill()
-        one.launch()
+        cluster.await_sync()
+        cluster.kill()
+        cluster.launch()
 
     def switch_over():
-        one.await_sync()
-        one.switch_over(one.standby)
+        cluster.await_sync()
+        cluster.switch_over(cluster.standby)
 
     try:
         for number, harm in zip(range(1, ROUNDS + 1),

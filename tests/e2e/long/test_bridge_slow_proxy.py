@@ -14,12 +14,12 @@ def test_a_large_message_passes_a_slow_proxy(daemon, edge, tmp_path, qos, keep_a
     with Gateway(edge.port, bytes_per_s=16_000) as gateway:
         file = write_bridge(tmp_path / "b.conf", gateway.port, f"t out {qos}",
                             more=[f"keep_alive_s = {keep_alive_s}"])
-        one = daemon(f"--bridge.file={file}")
-        await_connected(one)
-        with one.connected(V5) as here, edge.connected(V5) as there:
+        broker = daemon(f"--bridge.file={file}")
+        await_connected(broker)
+        with broker.connected(V5) as here, edge.connected(V5) as there:
             there.subscribe(("t", 1))
             there.socket.settimeout(120)
             here.publish("t", payload, qos)
             there.take(payload)
-        wait_until(lambda: bridge_of(one)["queued"] == 0, "the acknowledgement", one.text)
-        assert "last_error" not in show(one)
+        wait_until(lambda: bridge_of(broker)["queued"] == 0, "the acknowledgement", broker.text)
+        assert "last_error" not in show(broker)

@@ -86,80 +86,81 @@ def docker_host(lan, name):
 # ---------------------------------------------------------------- one machine
 
 def test_a_single_broker_with_users_and_a_backup(lan):
-    one = docker_host(lan, "a")
-    assert MESSAGE in one.follow("A single broker")
-    assert "--log.level" in one.follow("Settings")[0]
-    generated, listed = one.follow("Users")
+    host = docker_host(lan, "a")
+    assert MESSAGE in host.follow("A single broker")
+    assert "--log.level" in host.follow("Settings")[0]
+    generated, listed = host.follow("Users")
     assert "line4" in listed and "line5" in listed
-    one.follow("Backing up and restoring")
-    one.type("docker exec mq tandemqctl wait --role=primary")
-    with one.client(("line5", re.search("[0-9a-f]{32}", generated)[0])) as client:
+    host.follow("Backing up and restoring")
+    host.type("docker exec mq tandemqctl wait --role=primary")
+    with host.client(("line5", re.search("[0-9a-f]{32}", generated)[0])) as client:
         client.subscribe("hall/#")
         client.take(MESSAGE.strip())
-    wait_until(lambda: one.type("docker inspect -f {{.State.Health.Status}} mq") == "healthy\n",
+    wait_until(lambda: host.type("docker inspect -f {{.State.Health.Status}} mq") == "healthy\n",
                "the health check")
 
 
 def test_tls_and_the_console(lan, tmp_path):
-    one = docker_host(lan, "a")
+    host = docker_host(lan, "a")
     heading, authority = "TLS and the web console", Authority(tmp_path / "authority")
     variables = re.findall("^TANDEMQ_.*\n", section_of("docker", heading), re.MULTILINE)
-    one.host.write("root/tls.env", "".join(variables))
+    host.host.write("root/tls.env", "".join(variables))
 
     def install(name):
         certificate = authority.issue(name)
-        one.type(f"install -D -o 1883 -m 400 {certificate.key} tls/privkey.pem && "
-                 f"install -m 444 {certificate.cert} tls/fullchain.pem")
+        host.type(f"install -D -o 1883 -m 400 {certificate.key} tls/privkey.pem && "
+                  f"install -m 444 {certificate.cert} tls/fullchain.pem")
 
     def presented():
-        with one.host.inside(), TlsClient(8883, context(authority)) as client:
+        with host.host.inside(), TlsClient(8883, context(authority)) as client:
             client.connect(login=LOGIN)
             return client.socket.getpeercert()["subject"][0][0][1]
 
     install("first")
-    [link] = re.findall(r"https://localhost:9883/#\S+", one.follow(heading)[-1])
+    [link] = re.findall(r"https://localhost:9883/#\S+", host.follow(heading)[-1])
     assert presented() == "first"
     request = urllib.request.Request(link, headers={"Accept": "text/html"})
     opener = urllib.request.build_opener(
         urllib.request.ProxyHandler({}),
         urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=authority.pem)))
-    with one.host.inside(), opener.open(request) as page:
+    with host.host.inside(), opener.open(request) as page:
         assert page.status == 200
     install("renewed")
     wait_until(lambda: presented() == "renewed", "the renewed certificate")
 
 
 def test_a_pair_on_one_machine(lan):
-    one = docker_host(lan, "a")
-    assert MESSAGE in one.follow("A pair on one machine")
-    one.type("docker compose exec a tandemqctl wait --role=standby --in-sync")
-    assert "b is the primary" in one.type("docker compose exec witness tandemqctl status")
-    one.type("mosquitto_pub -p 1883 -u line4 -P secret -q 1 -t hall/3/temperature -m 22")
-    one.type("docker compose down -v")
+    host = docker_host(lan, "a")
+    assert MESSAGE in host.follow("A pair on one machine")
+    host.type("docker compose exec a tandemqctl wait --role=standby --in-sync")
+    assert "b is the primary" in host.type("docker compose exec witness tandemqctl status")
+    host.type("mosquitto_pub -p 1883 -u line4 -P secret -q 1 -t hall/3/temperature -m 22")
+    host.type("docker compose down -v")
 
 
 def test_an_unknown_variable_gives_one_line(lan):
-    one = docker_host(lan, "a")
-    one.type("docker run -d --name mq -e TANDEMQ_USERS=line4:secret "
-             "-e TANDEMQ_LOG_LEVL=debug tandemq")
-    one.type("docker exec mq tandemqctl wait --role=primary")
-    [line] = [line for line in one.type("docker logs mq 2>&1").splitlines() if " info " not in line]
+    host = docker_host(lan, "a")
+    host.type("docker run -d --name mq -e TANDEMQ_USERS=line4:secret "
+              "-e TANDEMQ_LOG_LEVL=debug tandemq")
+    host.type("docker exec mq tandemqctl wait --role=primary")
+    [line] = [line for line in host.type("docker logs mq 2>&1").splitlines()
+              if " info " not in line]
     assert "TANDEMQ_LOG_LEVL" in line
 
 
 def test_a_gigabyte_waits_for_absent_clients_in_128_megabytes(lan):
     absent, rounds, window, size = 8, 256, 32, 16_384
-    one = docker_host(lan, "a")
+    host = docker_host(lan, "a")
     [(_, command), *_] = commands_under("docker", "A single broker")
-    one.type(command.replace(" run ", " run --memory=128m --memory-swap=128m "))
-    one.type("docker exec mq tandemqctl wait --role=primary")
+    host.type(command.replace(" run ", " run --memory=128m --memory-swap=128m "))
+    host.type("docker exec mq tandemqctl wait --role=primary")
     persistent = {"clean": False, "props": {"session_expiry": 3600}}
     for number in range(absent):
-        with one.client(client_id=f"absent-{number}", **persistent) as client:
+        with host.client(client_id=f"absent-{number}", **persistent) as client:
             client.subscribe((f"for/{number}", 1))
             client.disconnect()
     filler = os.urandom(size - 8)
-    with one.client() as publisher:
+    with host.client() as publisher:
         for first in range(0, rounds * window, window):
             for number in range(absent):
                 publisher.send(b"".join(
@@ -167,12 +168,12 @@ def test_a_gigabyte_waits_for_absent_clients_in_128_megabytes(lan):
                     for n in range(window)))
                 for _ in range(window):
                     publisher.expect(wire.PUBACK, reason=0)
-            one.client().drop()  # Nobody is refused.
+            host.client().drop()  # Nobody is refused.
     for number in range(absent):
-        with one.client(client_id=f"absent-{number}", **persistent) as client:
+        with host.client(client_id=f"absent-{number}", **persistent) as client:
             for expected in range(rounds * window):
                 assert client.take().payload == expected.to_bytes(8, "big") + filler
-    state = json.loads(one.type("docker inspect -f '{{json .State}}' mq"))
+    state = json.loads(host.type("docker inspect -f '{{json .State}}' mq"))
     assert state["Running"] and not state["OOMKilled"]
 
 

@@ -25,7 +25,7 @@ def configuration(port, backends):
     [text] = re.findall(r"^(?:global|defaults)\n.*?(?=^```|^\w*[#$] )", guide, re.M | re.S)
     text, binds = re.subn(r"(?m)^( +bind) \S+", rf"\1 127.0.0.1:{port}", text)
     places = [f"127.0.0.1:{mqtt} port {http} source {SOURCE}"
-              for one in backends for mqtt, http in one.ports.values()]
+              for backend in backends for mqtt, http in backend.ports.values()]
     text = re.sub(r"(?m)^( +server \S+) \S+", lambda line: f"{line[1]} {places.pop(0)}", text)
     assert binds == 1 and not places, text
     return text
@@ -47,7 +47,7 @@ class DividedLoad(KafkaLoad):
 
     def division(self):
         """Returns for each site the publishers that have a session there."""
-        names = {one.name for one in self.publishers}
+        names = {publisher.name for publisher in self.publishers}
         return {site: names & {row["client"] for row in site.primary.ask_rows("sessions list")}
                 for site in self.sites}
 
@@ -75,8 +75,8 @@ async def fail_over_each(load):
 def test_three_pairs_behind_haproxy_feed_one_topic_while_each_fails_over(tmp_path):
     backends = [Backends() for _ in range(PAIRS)]
     with Kafka() as kafka, DividedLoad(kafka) as load:
-        for one in backends:
-            load.add_site(own=one.options)
+        for backend in backends:
+            load.add_site(own=backend.options)
         with Configured(tmp_path, load.balancer_port, configuration(load.balancer_port, backends)):
             out, inward = load.run(fail_over_each)
         assert out.is_clean() and inward.is_clean(), f"{load.summary()}\n{load.text()}"

@@ -110,8 +110,8 @@ def test_the_guide_works_as_written(release, tmp_path):
     with tls_client(release, authority) as client:
         assert client.publish("restricted/x", qos=1).reason == 0x87
     follow_guide(release, "Uninstall")
-    assert [one["kind"] for one in release.api.get("leases,services,roles,pvc")["items"]
-            if "mq" in one["metadata"]["name"]] == 2 * ["PersistentVolumeClaim"]
+    assert [item["kind"] for item in release.api.get("leases,services,roles,pvc")["items"]
+            if "mq" in item["metadata"]["name"]] == 2 * ["PersistentVolumeClaim"]
 
 
 def tls_client(release, authority, client_id=None, **options):
@@ -168,16 +168,16 @@ def test_the_table_of_faults(plant):
 @pytest.mark.scaled
 def test_mixed_faults_lose_nothing(plant):
     seed = scale.seed()
-    dice = random.Random(seed)
+    rng = random.Random(seed)
     weights = {plant.switch_over: 4, plant.kill_process: 3, plant.delete_pod: 4, plant.drain: 1,
                plant.roll_out: 1, plant.cut_power: 2, plant.pull_cable: 3, plant.wipe_volume: 1,
                plant.delete_both_pods: 1, plant.delete_lease: 1, plant.reinstall: 0.3,
                api_away(plant, 3): 1, takeover_without_api(plant): 0.5}
 
     def course(measure):
-        faults = dice.choices(list(weights), list(weights.values()), k=scale.scaled(10, 100))
+        faults = rng.choices(list(weights), list(weights.values()), k=scale.scaled(10, 100))
         for number, fault in enumerate(faults, 1):
-            role = dice.choice((plant.primary, plant.primary, plant.standby))
+            role = rng.choice((plant.primary, plant.primary, plant.standby))
             gap_s = measure(fault, role())
             print(f"{number:3} {gap_s:5.2f} s  {fault.__qualname__}, {role.__name__}")
 

@@ -79,19 +79,19 @@ def test_lwip_is_told_of_separate_packets_and_then_gets_a_burst(pair, tmp_path):
             return int(run(device, port, *wire.LOGIN, RETAINED, stdin=tun, capture_output=True,
                            timeout=TIMEOUT_S).stdout)
 
-        one = pair(RELAY, own=lambda name: [
+        cluster = pair(RELAY, own=lambda name: [
             f"--listener=mqtt://192.0.2.1:{ports[name][0]}",
             f"--listener=mqtt://192.0.2.1:{ports[name][1]}?separate_packets=true"])
-        await_ready(one)
-        with one.connected() as publisher:
+        await_ready(cluster)
+        with cluster.connected() as publisher:
             for number in range(RETAINED):
                 publisher.publish(f"plant/line/{number}/temperature", "21.5", 1, retain=True)
         joined = [received(ports["a"][0]) for _ in range(3)]
         print(f"of {RETAINED} retained messages, without separate_packets: {joined}")
         assert max(joined) < RETAINED
-        one.until(lambda: "lwIP" in one.primary.problem("closes_in_burst"), "the problem")
+        cluster.until(lambda: "lwIP" in cluster.primary.problem("closes_in_burst"), "the problem")
         assert [received(ports[name][1]) for name in "ab"] == [RETAINED, RETAINED]
-        one.stop()
+        cluster.stop()
 
 
 def boost(directory):
@@ -129,10 +129,10 @@ def queue_backlog(one, count):
 @pytest.mark.parametrize("library", [boost, fusesource])
 def test_a_qos_2_subscriber_gets_every_message_through_failovers(pair, tmp_path, library):
     command, backends = library(tmp_path), Backends()
-    one = pair(RELAY, own=backends.options)
-    await_ready(one)
+    cluster = pair(RELAY, own=backends.options)
+    await_ready(cluster)
     count = (FAILOVERS + 1) * MESSAGES_BETWEEN
-    queue_backlog(one, count)
+    queue_backlog(cluster, count)
     missing, numbers = set(range(count)), []
     with (backends.balancer(tmp_path, route=None) as balancer,
           subprocess.Popen([*command, str(balancer.port), *wire.LOGIN], stdout=subprocess.PIPE,
@@ -144,9 +144,9 @@ def test_a_qos_2_subscriber_gets_every_message_through_failovers(pair, tmp_path,
                 numbers.append(int(subscriber.stdout.readline()))
                 missing.discard(numbers[-1])
                 if len(numbers) in range(MESSAGES_BETWEEN, count, MESSAGES_BETWEEN):
-                    one.kill()
-                    one.launch()
-                    await_ready(one)
+                    cluster.kill()
+                    cluster.launch()
+                    await_ready(cluster)
         finally:
             subscriber.kill()
     print(f"{library.__name__}: {count} messages, {len(numbers) - count} doubled")

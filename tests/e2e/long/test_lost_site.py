@@ -26,24 +26,24 @@ def test_a_lost_site(tmp_path):
     for number in range(1, ROUNDS + 1):
         directory = tmp_path / str(number)
         directory.mkdir()
-        with Sites(directory, delay_s=DELAY_S) as one:
-            queue = Queue(one.pair)
-            with Flow(one.pair, window=64, rate=RATE) as flow:
-                one.await_follower()
+        with Sites(directory, delay_s=DELAY_S) as sites:
+            queue = Queue(sites.pair)
+            with Flow(sites.pair, window=64, rate=RATE) as flow:
+                sites.await_follower()
                 time.sleep(LOAD_S)  # What is measured is a load that has lasted.
-                safe, lsn = flow.acknowledged, one.pair.primary.status()["lsn"]
-                one.until(lambda: one.far.status()["lsn"] >= lsn, "the follower to catch up")
-                report = one.report()
-                one.lose_site()
-                flow.one = one.far
+                safe, lsn = flow.acknowledged, sites.pair.primary.status()["lsn"]
+                sites.until(lambda: sites.far.status()["lsn"] >= lsn, "the follower to catch up")
+                report = sites.report()
+                sites.lose_site()
+                flow.one = sites.far
                 at_loss = flow.acknowledged
-                one.until(lambda far=one.far: not far.status()["peer"]["connected"], "the loss")
+                sites.until(lambda far=sites.far: not far.status()["peer"]["connected"], "the loss")
                 began = time.monotonic()
-                assert one.far.ctl("promote").returncode == 0, one.far.text()
-                one.until(lambda: serves(one.far), "the follower to serve")
+                assert sites.far.ctl("promote").returncode == 0, sites.far.text()
+                sites.until(lambda: serves(sites.far), "the follower to serve")
                 served_s = time.monotonic() - began
-                one.until(lambda: flow.acknowledged > at_loss + RATE, "clients to go on")
-            lost = set(range(1, flow.acknowledged + 1)) - numbers_for(queue, one.far,
+                sites.until(lambda: flow.acknowledged > at_loss + RATE, "clients to go on")
+            lost = set(range(1, flow.acknowledged + 1)) - numbers_for(queue, sites.far,
                                                                      flow.acknowledged)
             assert not lost or min(lost) > safe, "a message that the follower had is lost"
             print(f"round {number}: {served_s:.2f} s from 'promote' to the first acknowledgement; "

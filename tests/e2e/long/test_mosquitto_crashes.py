@@ -73,11 +73,11 @@ def acknowledged_by(link):
 def test_twenty_crashes(daemon, tmp_path):
     edge = Edge(tmp_path, None, "autosave_interval 1", "max_queued_messages 0")
     way, database = Address(edge), tmp_path / "mosquitto.db"
-    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', way.port, 'load/# out 2')}")
-    await_connected(one)
+    broker = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', way.port, 'load/# out 2')}")
+    await_connected(broker)
     seen, sent, began = Seen(edge.port), [], time.monotonic()
     try:
-        with one.connected(wire.V5) as client:
+        with broker.connected(wire.V5) as client:
             for kill in range(KILLS + 1):
                 # Without a saved database, each crash would lose the session.
                 ready = time.time()
@@ -92,11 +92,12 @@ def test_twenty_crashes(daemon, tmp_path):
                     database.unlink()
                 if kill < KILLS:
                     edge.start()
-                    act(one, "retry")  # After each short connection the bridge waits longer.
-                    await_connected(one)
-        wait_until(lambda: bridge_of(one).get("queued") == 0, "the end of the queue", one.text)
+                    act(broker, "retry")  # After each short connection the bridge waits longer.
+                    await_connected(broker)
+        wait_until(lambda: bridge_of(broker).get("queued") == 0, "the end of the queue",
+                   broker.text)
         wait_until(lambda: seen.counts[sent[-1]], "the last message", edge.text)
-        shown = show(one)
+        shown = show(broker)
         new_sessions = sum(not packet.session_present for link in way.links for packet in
                            packets_of(link.recorded["client"], version_of(link), wire.CONNACK))
         acknowledged = set().union(*(acknowledged_by(link) for link in way.links))

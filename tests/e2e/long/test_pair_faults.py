@@ -17,9 +17,9 @@ CLIENT = ("mosquitto_pub", "-t", "hall/1", "-m", "kept", "-q", "1", "-r")
 @pytest.fixture
 def bare(machines):
     both = machines("a", "b")
-    for one in both:
-        one.install()
-        one.run("systemctl", "start", "tandemq")
+    for machine in both:
+        machine.install()
+        machine.run("systemctl", "start", "tandemq")
     return both
 
 

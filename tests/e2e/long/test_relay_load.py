@@ -17,45 +17,47 @@ STORM = 10_000
 
 @pytest.mark.also_without_net_threads
 def test_clients_of_both_nodes_lose_nothing_in_switchovers_and_crashes(pair):
-    one = pair(RELAY, policy="heartbeat")
+    cluster = pair(RELAY, policy="heartbeat")
 
     async def harm(load):
-        one.tries_both = True
+        cluster.tries_both = True
         for number in range(12):
-            await asyncio.to_thread(await_ready, one)
+            await asyncio.to_thread(await_ready, cluster)
             await load.traffic(RATE // 2)
             await busy_moment(load)
             if number % 3 == 0:
-                await asyncio.to_thread(one.switch_over, one.primary)
+                await asyncio.to_thread(cluster.switch_over, cluster.primary)
             elif number % 3 == 1:
                 load.kill()
                 await asyncio.to_thread(load.launch)
             else:
-                one.standby.kill()
-                await asyncio.to_thread(one.standby.launch)
+                cluster.standby.kill()
+                await asyncio.to_thread(cluster.standby.launch)
             await load.serving()
-        one.tries_both = False
+        cluster.tries_both = False
 
-    run_load(one, harm)
-    one.await_equal()
+    run_load(cluster, harm)
+    cluster.await_equal()
 
 
 def test_a_storm_of_relayed_connections_does_not_disturb_the_pair(pair):
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     count = min(STORM, files // 3)  # The standby needs two descriptors for each client.
-    one = pair(RELAY, "--limits.connect_timeout_ms=60000", policy="heartbeat", timing=as_shipped)
-    await_ready(one)
-    links = one.primary.says("has connected from")
-    with Numbered(one.primary.port) as load, contextlib.ExitStack() as stack:
+    cluster = pair(RELAY, "--limits.connect_timeout_ms=60000", policy="heartbeat",
+                   timing=as_shipped)
+    await_ready(cluster)
+    links = cluster.primary.says("has connected from")
+    with Numbered(cluster.primary.port) as load, contextlib.ExitStack() as stack:
         clients = []
         for number in range(count):
             clients.append(stack.enter_context(
-                Client(one.standby.port, source=f"127.0.1.{1 + number % 250}")))
+                Client(cluster.standby.port, source=f"127.0.1.{1 + number % 250}")))
             clients[-1].send(wire.connect(f"storm-{number}"))
         for client in clients:
             client.expect(wire.CONNACK, reason=0)
-        assert one.standby.status()["relay"]["connections"] == count
-        load.traffic(one)
-    assert one.primary.leads() and one.in_sync(), one.text()
-    assert one.primary.says("has connected from") == links, one.text()
-    one.until(lambda: one.standby.status()["relay"]["connections"] == 0, "all clients to be gone")
+        assert cluster.standby.status()["relay"]["connections"] == count
+        load.traffic(cluster)
+    assert cluster.primary.leads() and cluster.in_sync(), cluster.text()
+    assert cluster.primary.says("has connected from") == links, cluster.text()
+    cluster.until(lambda: cluster.standby.status()["relay"]["connections"] == 0,
+                  "all clients to be gone")

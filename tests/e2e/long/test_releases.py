@@ -33,8 +33,8 @@ def await_service(network, node):
 
 def test_the_machines_of_a_pair_are_upgraded_one_after_the_other(machines):
     old, gone = machines("a", "b")
-    for one in (old, gone):
-        one.install()
+    for machine in (old, gone):
+        machine.install()
     add_user(old)
     pair_up(old, gone)
     network = old.network

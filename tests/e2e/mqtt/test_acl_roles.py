@@ -76,11 +76,11 @@ def test_an_unknown_role_names_its_line(daemon, tmp_path):
 @pytest.fixture
 def tokens(daemon, tmp_path):
     key = Key(tmp_path, "EdDSA")
-    one = daemon(*token_options(key_set(tmp_path / "keys.json", key)),
-                 "--auth.jwt_roles_claim=roles",
-                 f"--auth.acl_file={written(tmp_path / 'rules', RULES)}")
-    one.key = key
-    return one
+    broker = daemon(*token_options(key_set(tmp_path / "keys.json", key)),
+                    "--auth.jwt_roles_claim=roles",
+                    f"--auth.acl_file={written(tmp_path / 'rules', RULES)}")
+    broker.key = key
+    return broker
 
 
 def token_client(one, user, *roles, **connect):

@@ -105,12 +105,12 @@ def test_many_logins(guarded, version):
 @rule("SIGHUP reads the password file again, and ends the logins with a replaced password")
 def test_password_reload(daemon, tmp_path, version):
     path = written(tmp_path / "passwords", scram_line("user", "old"))
-    one = daemon(f"--auth.password_file={path}")
-    with one.connected(version, user="user", password="old") as before:
+    broker = daemon(f"--auth.password_file={path}")
+    with broker.connected(version, user="user", password="old") as before:
         path.write_text(scram_line("user", "new"))
-        reload(one)
-        one.connected(version, user="user", password="new").disconnect()
-        with one.client(version) as refused:
+        reload(broker)
+        broker.connected(version, user="user", password="new").disconnect()
+        with broker.client(version) as refused:
             refused.connect(user="user", password="old", reason=BAD_PASSWORD.get(version, 4))
         before.expect_refusal(0x98)
 
@@ -118,11 +118,11 @@ def test_password_reload(daemon, tmp_path, version):
 @rule("a listener on all addresses lets nobody in without a name, but one on a loopback does", ALL)
 def test_anonymous_loopback(daemon, version):
     port = free_port()
-    one = daemon(f"--listener=mqtt://0.0.0.0:{port}", "--auth.password_file=")  # As shipped.
+    broker = daemon(f"--listener=mqtt://0.0.0.0:{port}", "--auth.password_file=")  # As shipped.
     with Client(port, version, login=None) as client:
         client.connect(reason=NOT_AUTHORIZED.get(version, 5))
         client.expect_closed()
-    one.connected(version).disconnect()
+    broker.connected(version).disconnect()
 
 
 @rule("auth.anonymous = true opens a listener on all addresses", ALL)
@@ -166,14 +166,14 @@ def test_scram(guarded, version):
 
 def test_the_proven_user_becomes_the_client_id(daemon, tmp_path):
     port, users = free_port(), written(tmp_path / "passwords", scram_line("ann", "secret"))
-    one = daemon(f"--auth.password_file={users}",
-                 f"--listener=mqtt://127.0.0.1:{port}?client_id_from=user")
+    broker = daemon(f"--auth.password_file={users}",
+                    f"--listener=mqtt://127.0.0.1:{port}?client_id_from=user")
     with Client(port) as client:
         scram = Scram("ann", "secret")
         begin(client, scram, client_id="bob")
         prove(client, scram)
         client.expect(wire.CONNACK, reason=0)
-        assert [row["client"] for row in one.ask_rows("clients list")] == ["ann"]
+        assert [row["client"] for row in broker.ask_rows("clients list")] == ["ann"]
 
 
 @rule("SCRAM: a wrong password and an unknown user look alike", NEW)

@@ -147,20 +147,20 @@ def test_byte_by_byte(broker):
 
 def test_bent_streams(daemon):
     """Every byte of a valid session is replaced in turn; the broker and the others live on."""
-    one = daemon("--auth.max_failures=0")  # Otherwise each bent password waits longer.
+    broker = daemon("--auth.max_failures=0")  # Otherwise each bent password waits longer.
     stream = good_session()
-    with bystanders_of(one):
+    with bystanders_of(broker):
         for at in range(len(stream)):
             bent = bytes([stream[at] ^ (0x80 if at % 2 else 0xFF)])
-            send_and_drain(one, stream[:at] + bent + stream[at + 1:])
+            send_and_drain(broker, stream[:at] + bent + stream[at + 1:])
 
 
 def test_announced_giants_are_cut_off(daemon):
     """[MQTT-3.1.0-1] A stranger that announces a packet of 256 MB is cut off, not waited for."""
-    one = daemon("--limits.connect_timeout_ms=600000")  # No timeout ends these connections.
-    with bystanders_of(one):
+    broker = daemon("--limits.connect_timeout_ms=600000")  # No timeout ends these connections.
+    with bystanders_of(broker):
         for kind in range(15):
-            with one.client(V311) as client:
+            with broker.client(V311) as client:
                 with contextlib.suppress(ConnectionError):
                     client.send(bytes([kind << 4, 0xFF, 0xFF, 0xFF, 0x7F]) + b"\1" * 100_000)
                 client.expect_closed()

@@ -408,8 +408,8 @@ def test_no_alias(daemon, version):
 
 @rule("[MQTT-3.2.2-17, 3.3.2-12] aliases up to the maximum are taken, the next one is not", NEW)
 def test_all_aliases(daemon, version):
-    one = daemon("--limits.max_topic_alias=5")
-    with one.client() as client:
+    broker = daemon("--limits.max_topic_alias=5")
+    with broker.client() as client:
         assert client.connect().props["topic_alias_max"] == 5
         client.subscribe("t/#")
         for alias in range(1, 6):

@@ -75,15 +75,15 @@ def test_second_connect(broker, version):
 
 def test_refused_while_it_waits(daemon):
     """Its client has hung up, so the first CONNECT waits while the second one is refused."""
-    one = daemon()
+    broker = daemon()
     unknown = wire.connect("again", V5).replace(b"MQTT\x05", b"MQTT\x09")
     for _ in range(20):
-        with socket.create_connection(("127.0.0.1", one.port), timeout=TIMEOUT_S) as client:
+        with socket.create_connection(("127.0.0.1", broker.port), timeout=TIMEOUT_S) as client:
             client.sendall(wire.connect("first", V5) + unknown)
             client.shutdown(socket.SHUT_WR)
             while client.recv(4096):
                 pass
-    with Client(one.port, V5) as client:
+    with Client(broker.port, V5) as client:
         client.connect("next")
 
 
@@ -264,10 +264,10 @@ def test_no_problem_information(broker, version):
 
 @rule("connections above the limit are refused and later ones accepted again")
 def test_max_connections(daemon, version):
-    one = daemon(ANY_PORT, "--limits.max_connections=2")
-    await_no_connections(one)
-    first, second = one.connected(version), one.connected(version)
-    with Client(one.port, version) as third:
+    broker = daemon(ANY_PORT, "--limits.max_connections=2")
+    await_no_connections(broker)
+    first, second = broker.connected(version), broker.connected(version)
+    with Client(broker.port, version) as third:
         try:
             third.send(wire.connect("third", version))
         except OSError:
@@ -277,5 +277,5 @@ def test_max_connections(daemon, version):
     first.disconnect()
     first.drop()
     second.ping()
-    wait_until(lambda: one.ask("status")["connections"] == 1, "a free place")
-    one.connected(version).disconnect()
+    wait_until(lambda: broker.ask("status")["connections"] == 1, "a free place")
+    broker.connected(version).disconnect()

@@ -16,23 +16,23 @@ CLIENTS = FILES - 124
 
 @pytest.fixture
 def short_of_files():
-    one = Daemon([ANY_PORT, "--limits.max_connections=100000"],
-                 wrapper=lambda directory: ["prlimit", f"--nofile={FILES}:{FILES}"])
-    yield one
-    stop_and_remove([one])
+    broker = Daemon([ANY_PORT, "--limits.max_connections=100000"],
+                    wrapper=lambda directory: ["prlimit", f"--nofile={FILES}:{FILES}"])
+    yield broker
+    stop_and_remove([broker])
 
 
 @rule("the open files of the process bound its clients, and the store never lacks one", NEW)
 def test_out_of_files(short_of_files, version):
-    one = short_of_files
-    assert one.ask("status")["connections_max"] == CLIENTS
-    assert one.text().count("may open only 256 files") == 1
-    with one.connected(version, "away", clean=False, props={"session_expiry": 1000}) as away:
+    broker = short_of_files
+    assert broker.ask("status")["connections_max"] == CLIENTS
+    assert broker.text().count("may open only 256 files") == 1
+    with broker.connected(version, "away", clean=False, props={"session_expiry": 1000}) as away:
         away.subscribe(("t", 1))
-    await_no_connections(one)
+    await_no_connections(broker)
     clients, refused = [], 0
     for number in range(FILES):
-        client = Client(one.port, version)
+        client = Client(broker.port, version)
         client.send(wire.connect(f"device-{number}", version=version))
         refused += client.receive().reason == 0x97
         clients.append(client)
@@ -41,7 +41,7 @@ def test_out_of_files(short_of_files, version):
     assert refused == FILES - CLIENTS
     for number in range(200):
         clients[0].publish("t", b"x" * 1000, 1, number + 1)
-    assert one.ask("status")["limits"]["max_connections"] == refused
+    assert broker.ask("status")["limits"]["max_connections"] == refused
     for client in clients:
         client.drop()
 
@@ -50,12 +50,12 @@ def test_out_of_files(short_of_files, version):
       BOTH)
 def test_full_broker(daemon, version):
     """The dead connections have no keep alive, so no timeout makes room."""
-    one = daemon(ANY_PORT, "--limits.max_connections=400")
-    await_no_connections(one)
-    dead = [one.connected(version, f"device-{number}") for number in range(400)]
+    broker = daemon(ANY_PORT, "--limits.max_connections=400")
+    await_no_connections(broker)
+    dead = [broker.connected(version, f"device-{number}") for number in range(400)]
     back = []
     for number in range(400):
-        client = Client(one.port, version, source="127.0.0.2")
+        client = Client(broker.port, version, source="127.0.0.2")
         client.send(wire.connect(f"device-{number}", version=version))
         back.append(client)
     for client in back:
@@ -77,14 +77,14 @@ def send_and_close(one, *packets):
       NEW)
 @pytest.mark.also_without_net_threads
 def test_hung_up(daemon, version):
-    one = daemon()
+    broker = daemon()
     topic = unique("will")
-    with one.connected(version) as watcher, one.connected(version, "device") as alive:
+    with broker.connected(version) as watcher, broker.connected(version, "device") as alive:
         watcher.subscribe(topic, "visit")
-        with frozen(one):
+        with frozen(broker):
             for _ in range(3):
-                send_and_close(one, wire.connect("device", will=wire.Will(topic)))
-            send_and_close(one, wire.connect("visitor"), wire.publish("visit", b"in full"),
+                send_and_close(broker, wire.connect("device", will=wire.Will(topic)))
+            send_and_close(broker, wire.connect("visitor"), wire.publish("visit", b"in full"),
                            wire.disconnect())
         assert watcher.take().payload == b"in full"
         alive.ping()

@@ -40,24 +40,24 @@ def guess(one, version):
 
 @rule("after five wrong guesses an address gets answers late, then none, and others do", BOTH)
 def test_wrong_passwords(daemon, tmp_path, version):
-    one = guarded(daemon, tmp_path)
+    broker = guarded(daemon, tmp_path)
     for _ in range(4):
-        with guess(one, version) as client:
+        with guess(broker, version) as client:
             client.expect(CONNACK, reason=BAD_PASSWORD.get(version, 4))
     began = time.monotonic()
-    late = [guess(one, version)]
+    late = [guess(broker, version)]
     late[0].expect(CONNACK, reason=BAD_PASSWORD.get(version, 4))
     assert time.monotonic() - began > 0.5
-    one.await_text("too many different wrong logins from 127.0.0.1")
+    broker.await_text("too many different wrong logins from 127.0.0.1")
 
     def is_paused():
-        late.append(guess(one, version))
-        return one.ask("status")["logins_throttled"] > 0
+        late.append(guess(broker, version))
+        return broker.ask("status")["logins_throttled"] > 0
 
-    wait_until(is_paused, "a guess that is refused without a check", one.text)
+    wait_until(is_paused, "a guess that is refused without a check", broker.text)
     late[-1].expect(CONNACK, reason=PAUSED.get(version, 3))
-    attempt(one, version, "right", 0, address="127.0.0.2")
-    attempt(one, version, "right", 0)  # It is known now.
+    attempt(broker, version, "right", 0, address="127.0.0.2")
+    attempt(broker, version, "right", 0)  # It is known now.
     for client in late:
         client.socket.close()
 

@@ -61,22 +61,22 @@ def subscriber(one, topic, version=wire.V5, qos=0, **options):
 @pytest.mark.scaled
 @VERSIONS
 def test_messages_of_a_publisher_stay_in_order_whichever_path_they_take(start, version):
-    one = start("--limits.outbox_bytes=16M")
+    broker = start("--limits.outbox_bytes=16M")
     total = scaled(10_000, 30_000)
-    receivers = [subscriber(one, "hall/#", version, 1) for _ in range(3)]
-    publisher = one.connected(version)
-    warm_up(one, publisher, "hall/0", *((receiver, "hall/0") for receiver in receivers))
-    before = fast_count(one)
+    receivers = [subscriber(broker, "hall/#", version, 1) for _ in range(3)]
+    publisher = broker.connected(version)
+    warm_up(broker, publisher, "hall/0", *((receiver, "hall/0") for receiver in receivers))
+    before = fast_count(broker)
     choice = random.Random(seed())
 
     def publish():
         for first in range(0, total, 50):
             packets = []
             for number in range(first, first + 50):
-                luck = choice.random()
-                topic = f"hall/new/{number}" if luck < 0.001 else f"hall/{number % 3}"
-                packets.append(wire.publish(topic, str(number), qos=int(luck > 0.9997),
-                                            retain=0.5 < luck < 0.5002, version=version))
+                drawn = choice.random()
+                topic = f"hall/new/{number}" if drawn < 0.001 else f"hall/{number % 3}"
+                packets.append(wire.publish(topic, str(number), qos=int(drawn > 0.9997),
+                                            retain=0.5 < drawn < 0.5002, version=version))
             publisher.send(b"".join(packets))
             if number % 1000 > 900:  # Without a pause, a few reads would take all of them.
                 publisher.send(wire.pingreq())
@@ -88,40 +88,40 @@ def test_messages_of_a_publisher_stay_in_order_whichever_path_they_take(start, v
     for receiver in receivers:
         assert [int(receiver.take().payload) for _ in range(total)] == list(range(total))
     thread.join()
-    wait_until(lambda: fast_count(one) > before, "the count of forwarded messages")
+    wait_until(lambda: fast_count(broker) > before, "the count of forwarded messages")
 
 
 @VERSIONS
 def test_a_message_after_suback_reaches_the_new_subscriber(start, version):
-    one = start()
-    publisher = one.connected(version)
+    broker = start()
+    publisher = broker.connected(version)
     for number in range(6):  # At each of the threads.
-        warm_up(one, publisher, "hall/t")
-        late = subscriber(one, "hall/+")
+        warm_up(broker, publisher, "hall/t")
+        late = subscriber(broker, "hall/+")
         publisher.publish("hall/t", str(number))
         late.take(str(number))
-        warm_up(one, publisher, "hall/t", (late, "hall/t"))
+        warm_up(broker, publisher, "hall/t", (late, "hall/t"))
         late.unsubscribe("hall/+")
         burst(publisher, "hall/t")
         late.expect_silence()
 
 
 def test_a_subscriber_that_is_back_gets_the_next_message(start):
-    one = start()
+    broker = start()
     session = {"client_id": "display", "clean": False, "props": {"session_expiry": 100}}
-    subscriber(one, "t", **session).disconnect()
-    publisher = one.connected()
-    warm_up(one, publisher, "t")
-    back = one.connected(**session)
+    subscriber(broker, "t", **session).disconnect()
+    publisher = broker.connected()
+    warm_up(broker, publisher, "t")
+    back = broker.connected(**session)
     publisher.publish("t", "next")
     back.take("next")
 
 
 def test_new_access_rules_hold_for_the_next_message(start):
-    one = start()
-    publisher, receiver = one.connected(), subscriber(one, "#")
-    warm_up(one, publisher, "t", (receiver, "t"))
-    add_rules(one, "topic deny t")
+    broker = start()
+    publisher, receiver = broker.connected(), subscriber(broker, "#")
+    warm_up(broker, publisher, "t", (receiver, "t"))
+    add_rules(broker, "topic deny t")
     burst(publisher, "t")
     publisher.publish("other", "allowed")
     receiver.take("allowed")
@@ -144,43 +144,44 @@ def test_mount_points_versions_and_identifiers_are_those_of_each_client(start):
 
 
 def test_counters_and_explain_have_each_message(start):
-    one = start()
-    publisher = one.connected(client_id="plc")
-    receiver = subscriber(one, "t", client_id="display")
-    warm_up(one, publisher, "t", (receiver, "t"))
+    broker = start()
+    publisher = broker.connected(client_id="plc")
+    receiver = subscriber(broker, "t", client_id="display")
+    warm_up(broker, publisher, "t", (receiver, "t"))
     burst(publisher, "t", 1000)
-    clients = {row["client"]: row for row in one.ask_rows("clients list")}
-    received = value(metrics(one), "tandemq_messages_received_total", qos="0")
+    clients = {row["client"]: row for row in broker.ask_rows("clients list")}
+    received = value(metrics(broker), "tandemq_messages_received_total", qos="0")
     assert received % BURST == 0 and received > 1000
     assert clients["plc"]["received"] == clients["display"]["sent"] == received
-    assert " more" in ctl_of(one).text("explain", "display")
+    assert " more" in ctl_of(broker).text("explain", "display")
 
 
 def test_a_trace_shows_the_messages_of_a_busy_publisher(start):
-    one = start()
-    publisher = one.connected(client_id="plc")
-    warm_up(one, publisher, "t")
-    stream = ctl_of(one).stream("trace", "client", "plc")
+    broker = start()
+    publisher = broker.connected(client_id="plc")
+    warm_up(broker, publisher, "t")
+    stream = ctl_of(broker).stream("trace", "client", "plc")
     try:
         def is_traced():
             publisher.publish("t", "x")
             return select.select([stream.stdout], [], [], 0)[0]
 
         wait_until(is_traced, "the trace to begin")
-        before = fast_count(one)
+        before = fast_count(broker)
         burst(publisher, "t")
         burst(publisher, "t")
-        assert fast_count(one) - before < BURST
+        assert fast_count(broker) - before < BURST
         assert b"PUBLISH in" in stream.stdout.readline()
     finally:
         end(stream)
 
 
 def test_forwarded_messages_count_for_the_keep_alive(start):
-    one = start()
-    publisher = one.connected(keep_alive=4)
-    warm_up(one, publisher, "t")
-    silent = one.connected(keep_alive=4)  # Its time is up after that of the publisher's last ping.
+    broker = start()
+    publisher = broker.connected(keep_alive=4)
+    warm_up(broker, publisher, "t")
+    # Its time is up after that of the publisher's last ping.
+    silent = broker.connected(keep_alive=4)
     wait_until(lambda: publisher.send(wire.publish("t", b"x") * 50) or silent.has_input(),
                "the end of the silent client")
     silent.expect_closed()
@@ -203,22 +204,22 @@ def acknowledged_burst(publisher, topic, qos, first=0):
 @VERSIONS
 @pytest.mark.parametrize("qos", [1, 2])
 def test_acknowledged_messages_on_a_route_survive_a_crash_in_order(start, version, qos):
-    one = start()
+    broker = start()
     session = {"client_id": "historian", "clean": False, "props": {"session_expiry": 100}}
-    subscriber(one, "hall/#", qos=qos, **session).disconnect()
-    publisher = one.connected(version)
+    subscriber(broker, "hall/#", qos=qos, **session).disconnect()
+    publisher = broker.connected(version)
     sent = 0
 
     def is_on_a_route():
         nonlocal sent
         acknowledged_burst(publisher, "hall/t", qos, sent)
         sent += BURST
-        return sent >= 4 * BURST and fast_count(one) >= BURST
+        return sent >= 4 * BURST and fast_count(broker) >= BURST
 
     wait_until(is_on_a_route, "messages on a route")
-    one.kill()
-    one.start()
-    back = one.connected(**session)
+    broker.kill()
+    broker.start()
+    back = broker.connected(**session)
     for number in range(sent):
         message = back.receive()
         while message.type == wire.PUBREL:
@@ -229,10 +230,10 @@ def test_acknowledged_messages_on_a_route_survive_a_crash_in_order(start, versio
 
 
 def test_new_access_rules_hold_for_the_next_message_of_qos_1(start):
-    one = start()
-    publisher = one.connected()
-    wait_until(lambda: acknowledged_burst(publisher, "t", 1) or fast_count(one) > 0,
+    broker = start()
+    publisher = broker.connected()
+    wait_until(lambda: acknowledged_burst(publisher, "t", 1) or fast_count(broker) > 0,
                "messages on a route")
-    add_rules(one, "topic deny t")
+    add_rules(broker, "topic deny t")
     publisher.send(wire.publish("t", "x", qos=1, packet_id=1, version=publisher.version))
     publisher.expect(wire.PUBACK, reason=0x87)

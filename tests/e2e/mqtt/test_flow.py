@@ -164,8 +164,8 @@ def test_server_window_reused(daemon, version, qos):
 
 @rule("[MQTT-3.2.2-15] a packet above the server's maximum ends the connection with 0x95", NEW)
 def test_server_maximum_packet_size(daemon, version):
-    one = daemon("--limits.max_packet_size=1000")
-    with one.connected(version) as client, one.connected(version) as other:
+    broker = daemon("--limits.max_packet_size=1000")
+    with broker.connected(version) as client, broker.connected(version) as other:
         fits = 1000 - len(wire.publish("t", b"." * 200, 1, version=version)) + 200
         assert client.publish("t", b"." * fits, 1)
         client.send(wire.publish("t", b"." * (fits + 1), 1, version=version))
@@ -175,8 +175,8 @@ def test_server_maximum_packet_size(daemon, version):
 
 @rule("[MQTT311-3.3.5-2] a message above the server's maximum is acknowledged and dropped", OLD)
 def test_message_above_the_maximum(daemon, version):
-    one = daemon("--limits.max_packet_size=1000")
-    with one.connected(version) as client, one.connected(version) as other:
+    broker = daemon("--limits.max_packet_size=1000")
+    with broker.connected(version) as client, broker.connected(version) as other:
         other.subscribe("t")
         client.publish("t", b"." * 2_000, 1, 7)
         client.publish("t", b"fits", 1, 8)

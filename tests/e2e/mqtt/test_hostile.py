@@ -26,11 +26,11 @@ def test_the_broker_stands(daemon, tmp_path, attack):
     config = tmp_path / "tandemq.conf"
     config.write_text("limits.connect_timeout_ms = 30000\n")  # Until the good clients are in.
     fortress = Fortress(tmp_path, config)
-    one = daemon(*fortress.options)
-    sender, receiver = one.connected(wire.V311), one.connected(wire.V311)
+    broker = daemon(*fortress.options)
+    sender, receiver = broker.connected(wire.V311), broker.connected(wire.V311)
     receiver.subscribe(("good/1", 1))
     config.write_text(f"limits.connect_timeout_ms = {CONNECT_TIMEOUT_MS}\n")
-    hang_up(one, "users and rights were read again")
+    hang_up(broker, "users and rights were read again")
 
     def exchange():
         payload = unique("good")
@@ -46,13 +46,14 @@ def test_the_broker_stands(daemon, tmp_path, attack):
             assert json.loads(attacker.stdout.read()).get("entered", 0) == 0
         finally:
             attacker.kill()
-    wait_until(lambda: one.ask("status")["connections"] == 2, "the attacker's connections to end",
-               one.text)
+    wait_until(lambda: broker.ask("status")["connections"] == 2,
+               "the attacker's connections to end",
+               broker.text)
     exchange()
     wanted = (2, 2, 1, RETAINED_MAX if attack == "retained_flood" else 0)
 
     def counts():
-        status = one.ask("status")
+        status = broker.ask("status")
         return (status["connections"], status["sessions"], status["subscriptions"],
                 status["retained"]["count"])
 

@@ -35,25 +35,25 @@ def expect_unavailable(one, version):
 @rule("the server decides who gets in, and what it is told is true", BOTH)
 def test_right_and_wrong(daemon, version):
     with backend() as server:
-        one = daemon(url(server), LONG_TIMEOUT, "--auth.anonymous=false")
-        with one.connected(version, user="ann", password="ann-password") as client:
+        broker = daemon(url(server), LONG_TIMEOUT, "--auth.anonymous=false")
+        with broker.connected(version, user="ann", password="ann-password") as client:
             client.ping()
         told = server.logins[0]
         assert told["username"] == "ann" and told["clientid"] == client.client_id
         assert told["address"].startswith("127.0.0.1:")
         assert told["listener"].startswith("mqtt://127.0.0.1:")
-        answer_of(one, version, "ann", "wrong", BAD_PASSWORD.get(version, 4))
+        answer_of(broker, version, "ann", "wrong", BAD_PASSWORD.get(version, 4))
 
 
 @rule("a yes is remembered: the same login is asked about once", (V5, ))
 def test_cache(daemon, version):
     with backend() as server:
-        one = daemon(url(server), LONG_TIMEOUT)
+        broker = daemon(url(server), LONG_TIMEOUT)
         client_id = unique("cached")
         for _ in range(5):
-            one.connected(client_id=client_id, user="ann", password="ann-password").disconnect()
+            broker.connected(client_id=client_id, user="ann", password="ann-password").disconnect()
         assert len(server.logins) == 1
-        answer_of(one, version, "ann", "wrong", 0x86)
+        answer_of(broker, version, "ann", "wrong", 0x86)
         assert len(server.logins) == 2
 
 
@@ -62,11 +62,11 @@ def test_user_and_roles(daemon, tmp_path, version):
     rules = written(tmp_path / "rules", "role line\ntopic readwrite line/#\n")
     body = json.dumps({"result": "allow", "user": "device-7", "roles": ["line"]}).encode()
     with backend(lambda login: (200, body)) as server:
-        one = daemon(url(server), LONG_TIMEOUT, f"--auth.acl_file={rules}")
-        with one.connected(user="x", password="y") as client:
+        broker = daemon(url(server), LONG_TIMEOUT, f"--auth.acl_file={rules}")
+        with broker.connected(user="x", password="y") as client:
             assert client.publish("line/1", b"x", 1).reason in (0, 0x10)
             assert client.publish("other", b"x", 1).reason == 0x87
-            rows = one.ask_rows("clients list")
+            rows = broker.ask_rows("clients list")
             assert [row["user"] for row in rows] == ["device-7"]
 
 
@@ -94,36 +94,37 @@ ALLOW = b'{"result":"allow"}'
 ], ids=["500", "garbage", "maybe", "huge", "slow"])
 def test_no_answer(daemon, version, answer, why):
     with backend(answer) as server:
-        one = daemon(url(server), "--auth.http_timeout_ms=100" if "time" in why else LONG_TIMEOUT)
+        broker = daemon(url(server), "--auth.http_timeout_ms=100"
+                        if "time" in why else LONG_TIMEOUT)
         for _ in range(7):
-            expect_unavailable(one, version)
-        one.await_text(why)
+            expect_unavailable(broker, version)
+        broker.await_text(why)
 
 
 @rule("a slow server holds up nobody but those whom it is asked about", (V5, ))
 def test_slow(daemon, tmp_path, version):
     passwords = written(tmp_path / "passwords", scram_line("local", "right"))
     with backend(lambda login: None) as server:
-        one = daemon(url(server), f"--auth.password_file={passwords}", LONG_TIMEOUT,
-                     "--limits.connect_timeout_ms=60000")
+        broker = daemon(url(server), f"--auth.password_file={passwords}", LONG_TIMEOUT,
+                        "--limits.connect_timeout_ms=60000")
         with contextlib.ExitStack() as clients:
-            waiting = [clients.enter_context(one.client(version)) for _ in range(40)]
+            waiting = [clients.enter_context(broker.client(version)) for _ in range(40)]
             for client in waiting:
                 client.send(wire.connect(unique("waits"), user="ann", password="ann-password"))
-            wait_until(lambda: server.logins, "a request to the server", one.text)
-            with one.connected(user="local", password="right") as client:
+            wait_until(lambda: server.logins, "a request to the server", broker.text)
+            with broker.connected(user="local", password="right") as client:
                 client.ping()
-            one.connected().disconnect()
+            broker.connected().disconnect()
             assert not select.select([client.socket for client in waiting], [], [], 0)[0]
 
 
 @rule("while the server is gone nobody gets in, and when it is back they do", (V5, ))
 def test_gone_and_back(daemon, version):
     port = free_port()
-    one = daemon(f"--auth.http_url=http://127.0.0.1:{port}/login", LONG_TIMEOUT)
-    expect_unavailable(one, version)
+    broker = daemon(f"--auth.http_url=http://127.0.0.1:{port}/login", LONG_TIMEOUT)
+    expect_unavailable(broker, version)
     with backend(port=port):
-        answer_of(one, version, "ann", "ann-password", 0)
+        answer_of(broker, version, "ann", "ann-password", 0)
 
 
 @rule("over TLS the server has to be who it says it is", (V5, ))

@@ -167,11 +167,11 @@ def test_password_instead(guarded, version):
 @rule("passwords and tokens go side by side", NEW)
 def test_both(daemon, tmp_path, keys, version):
     passwords = written(tmp_path / "passwords", scram_line("bob", "secret"))
-    one = daemon(*token_options(key_set(tmp_path / "keys.json", keys["EdDSA"])),
-                 f"--auth.password_file={passwords}")
-    one.connected(version, user="bob", password="secret").disconnect()
-    one.connected(version, password=keys["EdDSA"].token()).disconnect()
-    with one.client(version) as client:
+    broker = daemon(*token_options(key_set(tmp_path / "keys.json", keys["EdDSA"])),
+                    f"--auth.password_file={passwords}")
+    broker.connected(version, user="bob", password="secret").disconnect()
+    broker.connected(version, password=keys["EdDSA"].token()).disconnect()
+    with broker.client(version) as client:
         client.connect(reason=NOT_AUTHORIZED.get(version, 5))
 
 
@@ -179,32 +179,32 @@ def test_both(daemon, tmp_path, keys, version):
 def test_rotation(daemon, tmp_path, version):
     old, new = (Key(tmp_path, "ES256", kid) for kid in ("2025", "2026"))
     path = key_set(tmp_path / "keys.json", old)
-    one = daemon(*token_options(path))
-    refused(one, version, new.token(), "kid matches no key")
-    with one.connected(version, password=old.token()) as before:
+    broker = daemon(*token_options(path))
+    refused(broker, version, new.token(), "kid matches no key")
+    with broker.connected(version, password=old.token()) as before:
         key_set(path, old, new)
-        reload(one)
+        reload(broker)
         for key in (old, new):
-            one.connected(version, password=key.token()).disconnect()
+            broker.connected(version, password=key.token()).disconnect()
         before.ping()
         key_set(path, new)
-        reload(one)
+        reload(broker)
         before.expect_refusal(0x98)
-        refused(one, version, old.token(), "kid matches no key")
+        refused(broker, version, old.token(), "kid matches no key")
         path.write_text('{"keys":[')
-        one.process.send_signal(signal.SIGHUP)
-        one.await_text("Nothing was changed. auth.jwt_keys")
-        one.connected(version, password=new.token()).disconnect()
+        broker.process.send_signal(signal.SIGHUP)
+        broker.await_text("Nothing was changed. auth.jwt_keys")
+        broker.connected(version, password=new.token()).disconnect()
 
 
 @rule("a connection is closed when its token expires", BOTH)
 def test_expiry(daemon, tmp_path, keys, version):
     path = key_set(tmp_path / "keys.json", keys["EdDSA"])
-    one = daemon(*token_options(path))
+    broker = daemon(*token_options(path))
     for lifetime_s in (2, 4, 8, 16, 32):  # On a busy machine the token may expire before the login.
         end = int(time.time()) + lifetime_s
         token = keys["EdDSA"].token(exp=end - 60)  # Clocks may differ by 60 seconds.
-        with one.client(version) as client:
+        with broker.client(version) as client:
             client.send(wire.connect(unique("expiry"), version, user="", password=token))
             if is_accepted := client.expect(wire.CONNACK).reason == 0:
                 client.expect_refusal(0x87)
@@ -212,7 +212,7 @@ def test_expiry(daemon, tmp_path, keys, version):
         if is_accepted:
             break
     assert is_accepted
-    one.await_text("the token has expired")
+    broker.await_text("the token has expired")
 
 
 @pytest.mark.parametrize("text, why", [("short", "32"), ("-----BEGIN PRIVATE KEY-----", "PUBLIC"),

@@ -11,7 +11,7 @@ from support import wire
 from support.balanced import RELAY, SESSION, await_ready
 from support.client import Client, unique
 from support.ports import free_port
-from support.tls_client import Door, TlsClient, context
+from support.tls_client import TlsClient, TlsListener, context
 from support.wait import wait_until
 
 DATA_SEGMENTS_IN = struct.Struct("152xI")  # tcpi_data_segs_in of struct tcp_info.
@@ -31,14 +31,14 @@ def retain(one, payloads):
 
 
 def test_separate_packets_hold_with_tls_and_through_the_relay(pair, tmp_path):
-    listener = Door(tmp_path, separate_packets="true")
+    listener = TlsListener(tmp_path, separate_packets="true")
     ports = {name: (free_port(), free_port()) for name in "ab"}
-    one = pair(RELAY, own=lambda name: [
+    cluster = pair(RELAY, own=lambda name: [
         f"--listener=mqtt://127.0.0.1:{ports[name][0]}?separate_packets=true",
         listener.option(ports[name][1])])
-    await_ready(one)
+    await_ready(cluster)
     payloads = [bytes(size) for size in (*range(1, 700), 2048, 5000, 100_000)]
-    retain(one, payloads)
+    retain(cluster, payloads)
     for plain, secure in ports.values():
         for client in (Client(plain), TlsClient(secure, context(listener.authority))):
             with client:
@@ -50,17 +50,17 @@ def test_separate_packets_hold_with_tls_and_through_the_relay(pair, tmp_path):
 
 
 def test_a_client_that_closes_in_each_burst_is_named(daemon):
-    one = daemon()
-    retain(one, [b"21.5"] * 60)
+    broker = daemon()
+    retain(broker, [b"21.5"] * 60)
     for name in ("script", "device") * 3:
-        with one.connected(wire.V311, name) as client:
+        with broker.connected(wire.V311, name) as client:
             client.subscribe("burst/#")
             for _ in range(60):
                 client.take()
             if name == "script":
                 client.send(wire.disconnect())
-        wait_until(lambda: not one.ask_rows("clients list"), "the end of the connection")
-    finding = wait_until(lambda: one.problem("closes_in_burst"), "the problem")
+        wait_until(lambda: not broker.ask_rows("clients list"), "the end of the connection")
+    finding = wait_until(lambda: broker.problem("closes_in_burst"), "the problem")
     assert finding.startswith("device: ") and "lwIP" in finding and "script" not in finding
 
 
@@ -80,20 +80,21 @@ def test_aliases_are_accepted_but_not_sent_nor_offered_to_a_session(broker, clea
 
 def test_an_offered_alias_that_is_resent_without_its_topic_is_named(daemon):
     port = free_port()
-    one = daemon(f"--listener=mqtt://127.0.0.1:{port}?offer_topic_aliases=true")
-    one.connected().drop()  # All listeners are open once the first one serves.
+    broker = daemon(f"--listener=mqtt://127.0.0.1:{port}?offer_topic_aliases=true")
+    broker.connected().drop()  # All listeners are open once the first one serves.
     with Client(port) as client:
         assert client.connect("java", **SESSION).props["topic_alias_max"] == 10
         client.send(wire.publish("", b"x", 1, dup=True, props={"topic_alias": 1}))
         client.expect_refusal(0x82)
-    assert one.problem("unknown_topic_alias").startswith("java: ")
+    assert broker.problem("unknown_topic_alias").startswith("java: ")
 
 
 def test_ignored_pubrels_leave_the_whole_window_after_a_failover(pair):
-    one, open_ids = pair(), []
+    cluster, open_ids = pair(), []
     for fails_over in (True, False):
-        one.await_sync()
-        with one.connected(wire.V5, "boost", **SESSION) as client, one.connected() as publisher:
+        cluster.await_sync()
+        with cluster.connected(wire.V5, "boost", **SESSION) as client, \
+                cluster.connected() as publisher:
             assert [client.expect(wire.PUBREL).packet_id for _ in open_ids] == open_ids
             client.subscribe(("t", 2))
             for number in range(1, 101):
@@ -103,5 +104,5 @@ def test_ignored_pubrels_leave_the_whole_window_after_a_failover(pair):
             client.send(b"".join(wire.ack(wire.PUBREC, number) for number in ids))
             open_ids = [client.expect(wire.PUBREL).packet_id for _ in ids]
         if fails_over:
-            one.kill()
-            one.launch()
+            cluster.kill()
+            cluster.launch()

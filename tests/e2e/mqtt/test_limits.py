@@ -22,9 +22,9 @@ KEEP = {"session_expiry": 1000}
 @pytest.mark.also_without_net_threads
 def test_slow_receiver_qos0(daemon, version):
     total, size, burst = 30000, 1000, 50  # More than the kernel's buffers hold.
-    one = daemon("--limits.outbox_bytes=64K")
-    slow, quick = one.connected(version), one.connected(version)
-    sender, seen = one.connected(version), 0
+    broker = daemon("--limits.outbox_bytes=64K")
+    slow, quick = broker.connected(version), broker.connected(version)
+    sender, seen = broker.connected(version), 0
     slow.subscribe("t")
     quick.subscribe("t")
     while seen < total:  # No further ahead than what the quick one has read.
@@ -39,49 +39,49 @@ def test_slow_receiver_qos0(daemon, version):
         """The thread of the slow one may lag behind, so its drops may not all be counted yet."""
         while slow.buffer or slow.has_input():
             got.append(int(slow.take().payload[:8]))
-        return len(got) + dropped(one).get("outbox_full", 0) == total
+        return len(got) + dropped(broker).get("outbox_full", 0) == total
 
     wait_until(is_accounted_for, "each message to arrive or be counted",
-               lambda: f"{len(got)} have arrived, dropped: {dropped(one)}")
-    lost = dropped(one)
+               lambda: f"{len(got)} have arrived, dropped: {dropped(broker)}")
+    lost = dropped(broker)
     assert set(lost) == {"outbox_full"} and lost["outbox_full"] > 0
-    rows = ctl_of(one).rows("drops", f"--client={slow.client_id}")
+    rows = ctl_of(broker).rows("drops", f"--client={slow.client_id}")
     assert {(row["reason"], row["topic"]) for row in rows} == {("outbox_full", "t")}
     assert got == sorted(got) and got[0] == 0
     slow.expect_silence()
-    assert dropped(one) == lost, "what was not dropped has arrived"
+    assert dropped(broker) == lost, "what was not dropped has arrived"
 
 
 @rule("a client that does not read QoS 1 messages is disconnected, and gets them when it returns")
 def test_slow_receiver_qos1(daemon, version):
     total, size = 3000, 10000  # More than the kernel's buffers hold.
     options = {"clean": False, **({"props": KEEP} if version == V5 else {})}
-    one = daemon("--limits.outbox_bytes=64K", "--limits.max_inflight=65535",
-                 "--limits.max_queued_messages=10000")
-    slow, sender = one.connected(version, "slow", **options), one.connected(version)
+    broker = daemon("--limits.outbox_bytes=64K", "--limits.max_inflight=65535",
+                    "--limits.max_queued_messages=10000")
+    slow, sender = broker.connected(version, "slow", **options), broker.connected(version)
     slow.subscribe(("t", 1))
     for n in range(total):  # Large payloads are shared. Small ones are copied and fill the outbox.
         sender.publish("t", b"%08d" % n + b"x" * (size if n % 2 else 1000), 1, 1 + n)
-    await_away(one, "slow")
-    one.await_text("reads too slowly")
+    await_away(broker, "slow")
+    broker.await_text("reads too slowly")
     slow.drop()
-    with one.connected(version, "slow", **options) as back:
+    with broker.connected(version, "slow", **options) as back:
         assert [int(back.take().payload[:8]) for _ in range(total)] == list(range(total))
         back.ping()  # The backlog has not overflowed its outbox again.
-    assert dropped(one) == {}
+    assert dropped(broker) == {}
 
 
 @rule("acknowledgements count while a backlog of large messages still waits to be sent")
 @pytest.mark.parametrize("window", [100, 65535])
 def test_large_backlog_on_a_slow_link(daemon, version, window):
     sizes = [500_000] * 60 + [3000] * 200  # 30 MB: more than the outbox and the kernel hold.
-    one = daemon(f"--limits.max_inflight={window}")
-    back, sender = away(one, version, "t", "slow"), one.connected(version)
+    broker = daemon(f"--limits.max_inflight={window}")
+    back, sender = away(broker, version, "t", "slow"), broker.connected(version)
     for n, size in enumerate(sizes):
         sender.publish("t", bytes(size), 1, 1 + n)
 
     def count(*keys):
-        return sum(map(one.ask("clients show", client="slow").get, keys))
+        return sum(map(broker.ask("clients show", client="slow").get, keys))
 
     with back() as slow:
         wait_until(lambda: count("inflight") == min(window, len(sizes)), "a full window")
@@ -102,9 +102,9 @@ def away(one, version, topic, name):
 
 def filled(daemon, version, policy, *more):
     """A session that is away with room for three messages, and a publisher."""
-    one, topic = daemon("--limits.max_queued_messages=3", f"--queue_full={policy}",
-                        *more), unique("full")
-    return one, topic, away(one, version, topic, unique("away")), one.connected(version)
+    broker, topic = daemon("--limits.max_queued_messages=3", f"--queue_full={policy}",
+                           *more), unique("full")
+    return broker, topic, away(broker, version, topic, unique("away")), broker.connected(version)
 
 
 @rule("queue_full = reject: the publisher is told, and the queue keeps what it has", NEW)
@@ -125,8 +125,8 @@ def test_full_reject(daemon, version, qos):
 
 @rule("queue_full = reject: nobody gets a message that is refused", NEW)
 def test_full_reject_all_or_nothing(daemon, version):
-    one, topic, back, sender = filled(daemon, version, "reject")
-    with one.connected() as other:
+    broker, topic, back, sender = filled(daemon, version, "reject")
+    with broker.connected() as other:
         other.subscribe((topic, 1))
         for n in range(4):
             sender.publish(topic, str(n), 1, n + 1)
@@ -194,8 +194,8 @@ def test_full_drop_oldest(daemon, version):
 
 @rule("queue_full = drop_newest: the oldest messages stay, others get all, no publisher waits")
 def test_full_drop_newest(daemon, version):
-    one, topic, back, sender = filled(daemon, version, "drop_newest")
-    with one.connected(version) as other:
+    broker, topic, back, sender = filled(daemon, version, "drop_newest")
+    with broker.connected(version) as other:
         other.subscribe((topic, 1))
         reasons = [sender.publish(topic, str(n), 1, n + 1).reason for n in range(5)]
         assert reasons == [0] * 5
@@ -205,16 +205,16 @@ def test_full_drop_newest(daemon, version):
         for n in range(3):
             receiver.take(str(n))
         receiver.expect_silence()
-    assert dropped(one) == {"queue_full": 2}
+    assert dropped(broker) == {"queue_full": 2}
 
 
 @rule("limits.max_queued_bytes bounds a queue, too")
 def test_full_bytes(daemon, version):
-    one, topic = daemon("--limits.max_queued_bytes=10K", "--queue_full=drop_oldest"), "t"
-    back, sender = away(one, version, topic, "away"), one.connected(version)
+    broker, topic = daemon("--limits.max_queued_bytes=10K", "--queue_full=drop_oldest"), "t"
+    back, sender = away(broker, version, topic, "away"), broker.connected(version)
     for n in range(20):
         sender.publish(topic, b"%04d" % n + b"x" * 996, 1, n + 1)
-    lost = dropped(one)["queue_full"]
+    lost = dropped(broker)["queue_full"]
     assert 10 <= lost <= 12
     with back() as receiver:
         for n in range(lost, 20):
@@ -226,9 +226,9 @@ def test_full_bytes(daemon, version):
 
 @rule("a dropped message is published again under the reason")
 def test_dead_letters(daemon, version):
-    one, topic, back, sender = filled(daemon, version, "drop_oldest",
-                                      "--mqtt.dead_letter_topic=dead/letters")
-    with one.connected(version) as watcher:
+    broker, topic, back, sender = filled(daemon, version, "drop_oldest",
+                                         "--mqtt.dead_letter_topic=dead/letters")
+    with broker.connected(version) as watcher:
         watcher.subscribe(("dead/#", 1))
         for n in range(5):
             sender.publish(topic, str(n), 1, n + 1)
@@ -253,9 +253,9 @@ def test_dead_letters_end(daemon, version):
 
 @rule("a message that expires in a queue is counted and becomes a dead letter", NEW)
 def test_expired_dead_letter(daemon, version):
-    one, topic = daemon("--mqtt.dead_letter_topic=dead"), unique("expiry")
-    back, sender = away(one, version, topic, unique("away")), one.connected()
-    with one.connected() as watcher:
+    broker, topic = daemon("--mqtt.dead_letter_topic=dead"), unique("expiry")
+    back, sender = away(broker, version, topic, unique("away")), broker.connected()
+    with broker.connected() as watcher:
         watcher.subscribe("dead/#")
         began = time.monotonic()
         sender.publish(topic, b"short", 1, 1, props={"message_expiry": 1})
@@ -266,4 +266,4 @@ def test_expired_dead_letter(daemon, version):
             receiver.expect_silence()
         letter = watcher.take("short", topic=f"dead/expired/{topic}")
         assert "message_expiry" not in letter.props
-    assert dropped(one) == {"expired": 1}
+    assert dropped(broker) == {"expired": 1}

@@ -32,41 +32,41 @@ def hashes(one):
 
 @pytest.mark.usefixtures("cache")
 def test_logins_need_no_hash_after_a_crash_or_a_stop(daemon, tmp_path):
-    one = daemon(f"--auth.password_file={password_file(tmp_path / 'passwords', ['anna'])}")
-    assert lets_in(one, "anna", "right") and hashes(one) == 1
-    for end in (one.kill, one.stop):
+    broker = daemon(f"--auth.password_file={password_file(tmp_path / 'passwords', ['anna'])}")
+    assert lets_in(broker, "anna", "right") and hashes(broker) == 1
+    for end in (broker.kill, broker.stop):
         end()
-        one.start()
-        assert lets_in(one, "anna", "right") and hashes(one) == 0
-    assert not lets_in(one, "anna", "wrong")
+        broker.start()
+        assert lets_in(broker, "anna", "right") and hashes(broker) == 0
+    assert not lets_in(broker, "anna", "wrong")
 
 
 @pytest.mark.usefixtures("cache")
 def test_a_changed_or_removed_password_is_refused_after_a_restart(daemon, users):
-    one = daemon(users)
-    assert lets_in(one, "anna", "right") and lets_in(one, "bob", "right")
-    ctl_of(one).text("passwd", "set", "anna", input=b"new\n")
-    ctl_of(one).text("passwd", "delete", "bob")
-    one.restart()
-    assert one.ask("status")["logins"]["known"] == 2
-    assert not lets_in(one, "anna", "right") and not lets_in(one, "bob", "right")
-    assert lets_in(one, "anna", "new")
+    broker = daemon(users)
+    assert lets_in(broker, "anna", "right") and lets_in(broker, "bob", "right")
+    ctl_of(broker).text("passwd", "set", "anna", input=b"new\n")
+    ctl_of(broker).text("passwd", "delete", "bob")
+    broker.restart()
+    assert broker.ask("status")["logins"]["known"] == 2
+    assert not lets_in(broker, "anna", "right") and not lets_in(broker, "bob", "right")
+    assert lets_in(broker, "anna", "new")
 
 
 def test_each_broker_has_a_private_file_from_its_first_login_on(daemon, users, cache):
     brokers = [daemon(users), daemon(users)]
     assert not list(cache.iterdir())
-    for one in brokers:
-        assert lets_in(one, "anna", "right")
-        assert hashes(one) == 1
+    for broker in brokers:
+        assert lets_in(broker, "anna", "right")
+        assert hashes(broker) == 1
     assert [file.stat().st_mode & 0o777 for file in cache.iterdir()] == [0o600, 0o600]
 
 
 @pytest.mark.parametrize("flaw", ["readable", "symlink", "hard link", "pipe"])
 def test_a_file_that_others_could_have_planted_is_replaced(daemon, users, cache, flaw):
-    one = daemon(users)
-    assert lets_in(one, "anna", "right")
-    one.kill()
+    broker = daemon(users)
+    assert lets_in(broker, "anna", "right")
+    broker.kill()
     (file,), other = cache.iterdir(), cache / "other"
     before = file.read_bytes()
     file.rename(other)
@@ -76,23 +76,23 @@ def test_a_file_that_others_could_have_planted_is_replaced(daemon, users, cache,
     else:
         {"symlink": file.symlink_to, "hard link": file.hardlink_to,
          "pipe": lambda _: os.mkfifo(file, 0o600)}[flaw](other)
-    one.start()
-    assert lets_in(one, "anna", "right") and hashes(one) == 1
+    broker.start()
+    assert lets_in(broker, "anna", "right") and hashes(broker) == 1
     assert other.read_bytes() == before and file.lstat().st_mode == 0o100600
 
 
 def test_a_directory_that_is_no_tmpfs_is_not_used(daemon, users):
-    one = daemon(users, "--memory.login_cache_dir=/proc")
-    assert lets_in(one, "anna", "right")
-    one.await_text("memory.login_cache_dir = /proc: /proc is not on a tmpfs")
+    broker = daemon(users, "--memory.login_cache_dir=/proc")
+    assert lets_in(broker, "anna", "right")
+    broker.await_text("memory.login_cache_dir = /proc: /proc is not on a tmpfs")
 
 
 def test_an_empty_setting_removes_the_file(daemon, users, cache):
-    one = daemon(users)
-    assert lets_in(one, "anna", "right") and list(cache.iterdir())
-    one.options = (*one.options, "--memory.login_cache_dir=")
-    one.restart()
-    assert lets_in(one, "anna", "right") and hashes(one) == 1
+    broker = daemon(users)
+    assert lets_in(broker, "anna", "right") and list(cache.iterdir())
+    broker.options = (*broker.options, "--memory.login_cache_dir=")
+    broker.restart()
+    assert lets_in(broker, "anna", "right") and hashes(broker) == 1
     assert not list(cache.iterdir())
 
 

@@ -34,19 +34,19 @@ def verify(one):
 
 
 def test_a_queue_on_the_disk_drops_its_oldest_and_survives_a_restart_and_a_failover(pair):
-    one = pair("--memory.message_cache_bytes=1M", f"--limits.max_queued_messages={KEPT}")
-    one.await_sync()
-    with one.connected(client_id="pump", **PERSISTENT) as pump:
+    cluster = pair("--memory.message_cache_bytes=1M", f"--limits.max_queued_messages={KEPT}")
+    cluster.await_sync()
+    with cluster.connected(client_id="pump", **PERSISTENT) as pump:
         pump.subscribe(("valve", 1))
         pump.disconnect()
-    publish(one.primary, range(KEPT))
-    one.standby.restart()
-    publish(one.primary, range(KEPT, KEPT + 3_000))
-    verify(one)
-    one.kill()
-    one.launch()
-    verify(one)
-    with one.connected(client_id="pump", **PERSISTENT) as pump:
+    publish(cluster.primary, range(KEPT))
+    cluster.standby.restart()
+    publish(cluster.primary, range(KEPT, KEPT + 3_000))
+    verify(cluster)
+    cluster.kill()
+    cluster.launch()
+    verify(cluster)
+    with cluster.connected(client_id="pump", **PERSISTENT) as pump:
         for number in range(3_000, KEPT + 3_000):
             pump.take(payload(number), qos=1)
-    verify(one)
+    verify(cluster)

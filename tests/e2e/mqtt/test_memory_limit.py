@@ -33,10 +33,10 @@ def payload(number, size):
 
 def fill_queues(one):
     """Publishes for absent clients. Returns the sizes of the messages in each queue."""
-    luck = random.Random(seed())
+    rng = random.Random(seed())
     sizes, left = [], scaled(160 << 20, 1 << 30) // SESSIONS
     while left > 0:
-        sizes.append(luck.randint(4 << 10, 64 << 10))
+        sizes.append(rng.randint(4 << 10, 64 << 10))
         left -= sizes[-1]
 
     def fill(session):
@@ -82,14 +82,14 @@ def print_peak(what, one):
 
 
 def test_a_backlog_beyond_the_limit_waits_on_one_node(daemon):
-    one = daemon(LIMIT)
-    sizes = fill_queues(one)
-    assert_no_refusal(one)
-    print_peak("filling", one)
-    one.restart()
-    empty_queues(one, sizes)
-    assert_no_refusal(one)
-    print_peak("start and delivery", one)
+    broker = daemon(LIMIT)
+    sizes = fill_queues(broker)
+    assert_no_refusal(broker)
+    print_peak("filling", broker)
+    broker.restart()
+    empty_queues(broker, sizes)
+    assert_no_refusal(broker)
+    print_peak("start and delivery", broker)
 
 
 def test_a_backlog_beyond_the_limit_waits_on_a_pair(pair):
@@ -115,14 +115,14 @@ def test_a_backlog_beyond_the_limit_waits_on_a_pair(pair):
 
 def test_an_idle_broker_returns_the_memory_that_it_has_freed(daemon):
     def anonymous_mb():
-        with open(f"/proc/{one.process.pid}/status", encoding="ascii") as status:
+        with open(f"/proc/{broker.process.pid}/status", encoding="ascii") as status:
             return int(re.search(r"RssAnon:\s+(\d+)", status.read())[1]) >> 10
 
     # Under this limit, free pages are due after 100 ms instead of 10 s.
-    one = daemon("--memory.max_bytes=512M")
+    broker = daemon("--memory.max_bytes=512M")
     before = anonymous_mb()
     unfinished = wire.publish("large", payload(0, 900_000))[:-1]
-    clients = [one.connected() for _ in range(64)]
+    clients = [broker.connected() for _ in range(64)]
     for client in clients:
         client.send(unfinished)
     wait_until(lambda: anonymous_mb() > before + 48, "the packets to be buffered", anonymous_mb)
@@ -137,15 +137,15 @@ def test_a_reload_reads_the_limit_of_the_cgroup_again(tmp_path):
             (tmp_path / name).write_text(f"{limit_bytes}\n")
 
     def reported_limit():
-        return one.ask("status")["process"]["memory_available_bytes"]
+        return broker.ask("status")["process"]["memory_available_bytes"]
 
     require(CGROUP_MOUNTS)
     set_limit(600 << 20)
-    one = Daemon([], lambda _: ["unshare", "--mount", "sh", "-ec", WITH_OWN_CGROUPS, tmp_path])
+    broker = Daemon([], lambda _: ["unshare", "--mount", "sh", "-ec", WITH_OWN_CGROUPS, tmp_path])
     try:
         set_limit(700 << 20)
         assert reported_limit() == 600 << 20
-        ctl_of(one).text("config", "reload")
+        ctl_of(broker).text("config", "reload")
         assert reported_limit() == 700 << 20
     finally:
-        stop_and_remove([one])
+        stop_and_remove([broker])

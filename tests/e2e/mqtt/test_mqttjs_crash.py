@@ -49,22 +49,22 @@ def doubled(numbers):
 @rule("[MQTT-4.3.3-10, MQTT311-4.3.3-2] QoS 2 of MQTT.js arrives once through crashes")
 def test_qos2_of_mqttjs_arrives_once_through_crashes(daemon, version):
     port = free_port()
-    one = daemon(f"--listener=mqtt://127.0.0.1:{port}?offer_topic_aliases=true")
-    dice, crashes = random.Random(seed()), scaled(2, 20)
-    with join_archive(one) as archive:
+    broker = daemon(f"--listener=mqtt://127.0.0.1:{port}?offer_topic_aliases=true")
+    rng, crashes = random.Random(seed()), scaled(2, 20)
+    with join_archive(broker) as archive:
         archive.subscribe((TOPIC, 2))
     watched = []
-    with start_publisher(one, port, version) as publisher:
+    with start_publisher(broker, port, version) as publisher:
         try:
             for _ in range(crashes):
-                watched += watch_until_crash(one, dice.randrange(15, 50))
-                one.start()
+                watched += watch_until_crash(broker, rng.randrange(15, 50))
+                broker.start()
             counts = json.loads(publisher.communicate(timeout=TIMEOUT_S)[0])
         finally:
             publisher.kill()
-    with one.connected() as last:
+    with broker.connected() as last:
         last.publish(TOPIC, b"end", 2)
-    with join_archive(one) as archive:
+    with join_archive(broker) as archive:
         archived = [int(payload) for payload in iter(lambda: archive.take().payload, b"end")]
     print(f"{crashes} crashes: {counts}, doubled {len(doubled(archived))} for a persistent "
           f"session, {len(doubled(watched))} for a subscriber with QoS 0")

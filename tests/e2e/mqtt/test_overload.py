@@ -60,40 +60,40 @@ def hits(one, limit):
 
 @rule("limits.connections_per_address: more are refused, others come in, and who leaves makes room")
 def test_connections_per_address(daemon, version):
-    one = daemon(ANY_PORT, "--limits.connections_per_address=3")
-    mine = [joined(one, version, HERE) for _ in range(3)]
-    refused(one, version, HERE, 0x97)
-    with joined(one, version, THERE) as other:
+    broker = daemon(ANY_PORT, "--limits.connections_per_address=3")
+    mine = [joined(broker, version, HERE) for _ in range(3)]
+    refused(broker, version, HERE, 0x97)
+    with joined(broker, version, THERE) as other:
         other.ping()
     for client in mine:
         client.ping()
     mine[0].disconnect()
-    await_connections(one, 2)
-    joined(one, version, HERE).disconnect()
-    assert hits(one, "connections_per_address") == 1
-    one.await_text("Was refused: limits.connections_per_address is reached")
-    assert f"It connects from {HERE}." in one.text()
+    await_connections(broker, 2)
+    joined(broker, version, HERE).disconnect()
+    assert hits(broker, "connections_per_address") == 1
+    broker.await_text("Was refused: limits.connections_per_address is reached")
+    assert f"It connects from {HERE}." in broker.text()
 
 
 @rule("limits.connect_rate_per_address: a storm is closed without CONNACK, so that clients retry", BOTH)
 def test_connect_rate_per_address(daemon, version):
-    one = daemon(ANY_PORT, "--limits.connect_rate_per_address=20")
+    broker = daemon(ANY_PORT, "--limits.connect_rate_per_address=20")
     storm = []
-    with frozen(one):  # The storm's rate does not depend on how fast this test runs.
+    with frozen(broker):  # The storm's rate does not depend on how fast this test runs.
         for _ in range(200):
-            storm.append(opened(one, version, HERE))
+            storm.append(opened(broker, version, HERE))
             storm[-1].send(wire.connect(unique("storm"), version=version))
-    with joined(one, version, THERE) as other:
+    with joined(broker, version, THERE) as other:
         other.ping()
     answers = [client.receive() for client in storm]
     accepted = [answer for answer in answers if answer is not None]
     assert 20 <= len(accepted) < 150 and all(answer.reason == 0 for answer in accepted)
-    assert hits(one, "connect_rate_per_address") == len(storm) - len(accepted)
+    assert hits(broker, "connect_rate_per_address") == len(storm) - len(accepted)
     for client in storm:
         client.drop()
 
     def again():
-        with opened(one, version, HERE) as client:
+        with opened(broker, version, HERE) as client:
             client.send(wire.connect(unique("after"), version=version))
             answer = client.receive()
             return answer is not None and answer.reason == 0
@@ -107,21 +107,21 @@ ANN = {"user": "ann", "password": "right"}
 @rule("limits.connections_per_user: one user has so many clients, and one that returns its place")
 def test_connections_per_user(daemon, tmp_path, version):
     users = password_file(tmp_path / "passwords", ["ann", "bob"], kind="scram")
-    one = daemon(ANY_PORT, "--limits.connections_per_user=2", "--auth.anonymous=true",
-                 f"--auth.password_file={users}")
-    first = joined(one, version, HERE, client_id="first", **ANN)
-    second = joined(one, version, THERE, client_id="second", **ANN)
-    refused(one, version, HERE, 0x97, **ANN)
-    joined(one, version, HERE, user="bob", password="right").disconnect()
+    broker = daemon(ANY_PORT, "--limits.connections_per_user=2", "--auth.anonymous=true",
+                    f"--auth.password_file={users}")
+    first = joined(broker, version, HERE, client_id="first", **ANN)
+    second = joined(broker, version, THERE, client_id="second", **ANN)
+    refused(broker, version, HERE, 0x97, **ANN)
+    joined(broker, version, HERE, user="bob", password="right").disconnect()
     for _ in range(3):
-        joined(one, version, HERE).disconnect()
-    again = joined(one, version, HERE, client_id="first", **ANN)
+        joined(broker, version, HERE).disconnect()
+    again = joined(broker, version, HERE, client_id="first", **ANN)
     first.expect_refusal(0x8E)
-    refused(one, version, HERE, 0x97, **ANN)
+    refused(broker, version, HERE, 0x97, **ANN)
     again.ping()
     second.disconnect()
-    joined(one, version, HERE, **ANN).disconnect()
-    assert hits(one, "connections_per_user") == 2
+    joined(broker, version, HERE, **ANN).disconnect()
+    assert hits(broker, "connections_per_user") == 2
 
 
 @rule("limits.max_connections: more are refused and counted, but a client that is connected gets "
@@ -148,35 +148,35 @@ def test_max_connections(daemon, version):
 @pytest.mark.also_without_net_threads
 def test_message_rate(daemon, version):
     """The publisher is slowed down for longer than its keep alive allows it to be silent."""
-    one = daemon(ANY_PORT, "--limits.message_rate=100")
-    reader, other = one.connected(version), one.connected(version)
+    broker = daemon(ANY_PORT, "--limits.message_rate=100")
+    reader, other = broker.connected(version), broker.connected(version)
     reader.subscribe("t")
     began, total = time.monotonic(), 800
-    fast = one.connected(version, keep_alive=4)
+    fast = broker.connected(version, keep_alive=4)
     fast.send(b"".join(wire.publish("t", str(n), version=version) for n in range(total)))
     other.publish("t", b"quick", 1)
     got = [reader.take().payload for _ in range(total + 1)]
     assert time.monotonic() - began > 6.8, "100 at once, 700 in seven seconds"
     fast.ping()
-    shown = throttled(one, fast)
+    shown = throttled(broker, fast)
     assert shown["count"] > 0 and 1500 < shown["ms"] < 1000 * (time.monotonic() - began)
-    assert got[-1] != b"quick" and throttled(one, other)["count"] == 0
+    assert got[-1] != b"quick" and throttled(broker, other)["count"] == 0
     got.remove(b"quick")
     assert got == [b"%d" % n for n in range(total)]
-    assert hits(one, "message_rate") == shown["count"]
-    one.await_text("is held back by limits.message_rate")
+    assert hits(broker, "message_rate") == shown["count"]
+    broker.await_text("is held back by limits.message_rate")
 
 
 @rule("limits.byte_rate: QoS 1 messages are all acknowledged, if later")
 def test_byte_rate(daemon, version):
-    one, size, total = daemon(ANY_PORT, "--limits.byte_rate=100K"), 10_000, 30
-    fast, began = one.connected(version), time.monotonic()
+    broker, size, total = daemon(ANY_PORT, "--limits.byte_rate=100K"), 10_000, 30
+    fast, began = broker.connected(version), time.monotonic()
     fast.send(b"".join(wire.publish("t", b"x" * size, 1, n + 1, version=version)
                        for n in range(total)))
     answers = [fast.expect(wire.PUBACK).packet_id for _ in range(total)]
     assert answers == list(range(1, total + 1))
     assert time.monotonic() - began > 1.7, "100 KB at once, 200 KB in two seconds"
-    assert hits(one, "byte_rate") > 0 and hits(one, "message_rate") == 0
+    assert hits(broker, "byte_rate") > 0 and hits(broker, "message_rate") == 0
 
 
 # --- what a client leaves with the broker
@@ -184,8 +184,8 @@ def test_byte_rate(daemon, version):
 
 @rule("limits.max_retained_bytes: one message too many is refused, one in the place of another not")
 def test_retained_bytes(daemon, version):
-    one = daemon(ANY_PORT, "--limits.max_retained_bytes=10K")
-    client = one.connected(version)
+    broker = daemon(ANY_PORT, "--limits.max_retained_bytes=10K")
+    client = broker.connected(version)
 
     def retain(topic, size):
         return client.publish(topic, b"x" * size, 1, retain=True)
@@ -200,30 +200,30 @@ def test_retained_bytes(daemon, version):
     else:
         client.send(wire.publish("c", b"x" * 4000, 1, 9, retain=True, version=version))
         client.expect_closed()
-    assert hits(one, "max_retained_bytes") == 1
-    rows = ctl_of(one).rows("retained", "list", "#")
+    assert hits(broker, "max_retained_bytes") == 1
+    rows = ctl_of(broker).rows("retained", "list", "#")
     sizes = {row["topic"]: row["payload_bytes"] for row in rows}
     assert sizes == ({"a": 4000, "b": 2000, "c": 4000} if version == V5 else {"a": 4000, "b": 4000})
 
 
 @rule("limits on subscriptions, levels and packets have their counters", NEW)
 def test_counters(daemon, version):
-    one = daemon(ANY_PORT, "--limits.max_subscriptions=2", "--limits.max_topic_levels=3",
-                 "--limits.max_packet_size=1K")
-    client = one.connected(version)
+    broker = daemon(ANY_PORT, "--limits.max_subscriptions=2", "--limits.max_topic_levels=3",
+                    "--limits.max_packet_size=1K")
+    client = broker.connected(version)
     assert client.subscribe("a", "b", "c").codes == [0, 0, 0x97]
-    one.await_text("Has reached limits.max_subscriptions = 2")
-    client = one.connected(version)
+    broker.await_text("Has reached limits.max_subscriptions = 2")
+    client = broker.connected(version)
     assert client.subscribe("a/b/c/d").codes == [0x8F]
     assert client.publish("a/b/c", b"", 1).reason < 0x80
     assert client.publish("a/b/c/d", b"", 1).reason == 0x90
-    assert (hits(one, "max_subscriptions"), hits(one, "max_topic_levels")) == (1, 2)
-    one.await_text("Has reached limits.max_topic_levels = 3")
-    client = one.connected(version)
+    assert (hits(broker, "max_subscriptions"), hits(broker, "max_topic_levels")) == (1, 2)
+    broker.await_text("Has reached limits.max_topic_levels = 3")
+    client = broker.connected(version)
     client.send(wire.publish("a", b"x" * 2000, version=version))
     client.expect_refusal(0x95)
-    assert hits(one, "max_packet_size") == 1
-    one.await_text("Has reached limits.max_packet_size")
+    assert hits(broker, "max_packet_size") == 1
+    broker.await_text("Has reached limits.max_packet_size")
 
 
 # --- one listener
@@ -234,16 +234,16 @@ def test_listener_limits(daemon, version):
     port = free_port()
     limits = "&".join(("max_connections=2", "max_packet_size=2K", "receive_maximum=5",
                        "message_rate=50", "max_subscriptions=1", "connections_per_address=1"))
-    one = daemon(ANY_PORT, f"--listener=mqtt://127.0.0.1:{port}?{limits}")
-    there = [joined(one, version, source, port) for source in (HERE, THERE)]
-    refused(one, version, "127.0.0.4", 0x97, port)
+    broker = daemon(ANY_PORT, f"--listener=mqtt://127.0.0.1:{port}?{limits}")
+    there = [joined(broker, version, source, port) for source in (HERE, THERE)]
+    refused(broker, version, "127.0.0.4", 0x97, port)
     there[1].drop()
-    await_connections(one, 1)
-    refused(one, version, HERE, 0x97, port)
-    with opened(one, version, THERE, port) as client:
+    await_connections(broker, 1)
+    refused(broker, version, HERE, 0x97, port)
+    with opened(broker, version, THERE, port) as client:
         props = client.connect().props
         assert (props["receive_max"], props["max_packet_size"]) == (5, 2048)
-    here = [one.connected(version) for _ in range(4)]
+    here = [broker.connected(version) for _ in range(4)]
     assert here[0].subscribe("a", "b").codes == [0, 0]
     assert there[0].subscribe("a", "b").codes == [0, 0x97]
     here[0].publish("c", b"x" * 3000, 1)
@@ -265,15 +265,15 @@ def test_listener_limits_are_checked(query, complaint):
 def test_reload(daemon, version, tmp_path):
     path = tmp_path / "tandemq.conf"
     path.write_text("limits.max_packet_size = 5000\n")
-    one = daemon(f"--config={path}")
-    mine = joined(one, version, HERE)
+    broker = daemon(f"--config={path}")
+    mine = joined(broker, version, HERE)
     path.write_text("limits.connections_per_address = 1\nlimits.message_rate = 20\n")
-    hang_up(one, "users and rights were read again")
-    refused(one, version, HERE, 0x97)
-    joined(one, version, THERE).disconnect()
+    hang_up(broker, "users and rights were read again")
+    refused(broker, version, HERE, 0x97)
+    joined(broker, version, THERE).disconnect()
     mine.send(b"".join(wire.publish("t", b"", version=version) for _ in range(40)))
     mine.ping()
-    assert throttled(one, mine)["count"] > 0
+    assert throttled(broker, mine)["count"] > 0
 
 
 # --- memory
@@ -313,32 +313,32 @@ def test_memory(daemon, version, tmp_path):
     path = tmp_path / "tandemq.conf"
     queues = "limits.max_queued_bytes = 10G\nlimits.max_queued_messages = 10000000\n"
     path.write_text(queues)
-    one = daemon(f"--config={path}", ANY_PORT)
+    broker = daemon(f"--config={path}", ANY_PORT)
     topic, name = unique("heavy"), unique("away")
     keep = {"clean": False, **({"props": {"session_expiry": 1000}} if version == V5 else {})}
-    away = one.connected(version, name, **keep)
+    away = broker.connected(version, name, **keep)
     away.subscribe((topic, 1), ("ballast", 1))
     away.disconnect()
-    light = one.connected(version)
+    light = broker.connected(version)
     for n in range(100):  # So much that the steps lie apart, whatever else the process does.
         light.publish("ballast", b"x" * 500_000, 1, n + 1)
-    heavy = Publisher(one.connected(version), topic)
+    heavy = Publisher(broker.connected(version), topic)
     heavy.start()
     wait_until(lambda: heavy.acknowledged > 50, "the heavy publisher to begin")
 
     def limit_to(percent):
         """Returns when the broker has compared its memory with the new limit."""
-        limit = one.ask("status")["memory_bytes"] * 100 // percent
+        limit = broker.ask("status")["memory_bytes"] * 100 // percent
         path.write_text(f"{queues}memory.max_bytes = {limit}\n")
-        hang_up(one, "users and rights were read again")
-        wait_until(lambda: one.ask("status")["memory"]["max_bytes"] == limit, "the new limit")
+        hang_up(broker, "users and rights were read again")
+        wait_until(lambda: broker.ask("status")["memory"]["max_bytes"] == limit, "the new limit")
 
     def is_held():
-        return one.ask("clients show", client=heavy.client.client_id)["paused"]
+        return broker.ask("clients show", client=heavy.client.client_id)["paused"]
 
     def is_let_in():
-        with one.client(version) as client:
-            client.send(wire.connect(unique("new"), version, login=one.login))
+        with broker.client(version) as client:
+            client.send(wire.connect(unique("new"), version, login=broker.login))
             connack = client.receive()
         assert connack is None or connack.reason == 0
         return connack is not None
@@ -346,40 +346,40 @@ def test_memory(daemon, version, tmp_path):
     def only_the_heavy_one_waits():
         """This stage is narrow. The memory grows until the publisher is held, and shrinks when the
         allocator gives back what is free, so the limit has to follow it."""
-        if pressure(one) != "publishers":
+        if pressure(broker) != "publishers":
             limit_to(83)
-        holds = hits(one, "memory_publishers")
+        holds = hits(broker, "memory_publishers")
         if not holds or not is_held():
             return False
         light.publish("light", b"x", 1)
         light.ping()
         # Still held, and not anew: the pressure has lasted all the while.
-        return is_let_in() and is_held() and hits(one, "memory_publishers") == holds
+        return is_let_in() and is_held() and hits(broker, "memory_publishers") == holds
 
-    wait_until(only_the_heavy_one_waits, "only the heavy publisher to wait", one.text)
-    one.await_text("the broker does not read from the clients that publish most")
+    wait_until(only_the_heavy_one_waits, "only the heavy publisher to wait", broker.text)
+    broker.await_text("the broker does not read from the clients that publish most")
 
     limit_to(300)  # This limit and the next ones are beyond any movement of the memory.
-    assert pressure(one) == "connections"
+    assert pressure(broker) == "connections"
     wait_until(is_held, "the heavy publisher to be held")
-    refusals = hits(one, "memory_connections")
-    with one.client(version) as client:
-        client.send(wire.connect(unique("new"), version, login=one.login))
+    refusals = hits(broker, "memory_connections")
+    with broker.client(version) as client:
+        client.send(wire.connect(unique("new"), version, login=broker.login))
         client.expect_closed()
     light.publish("light", b"x", 1)
     held_at = heavy.acknowledged
-    assert hits(one, "memory_connections") == refusals + 1
-    assert metrics(one)["tandemq_memory_pressure"].samples[("", ())] == 2
-    one.await_text("new clients are refused")
+    assert hits(broker, "memory_connections") == refusals + 1
+    assert metrics(broker)["tandemq_memory_pressure"].samples[("", ())] == 2
+    broker.await_text("new clients are refused")
     limit_to(400)  # The publisher stays held beyond the broker's next look.
     assert heavy.acknowledged <= held_at + 1
 
     limit_to(5)
-    assert pressure(one) == "none"
+    assert pressure(broker) == "none"
     wait_until(lambda: heavy.acknowledged > held_at + 50, "the heavy publisher to go on")
     heavy.end()
-    one.await_text("the broker reads from all publishers again")
-    with one.connected(version, name, **keep) as back:
+    broker.await_text("the broker reads from all publishers again")
+    with broker.connected(version, name, **keep) as back:
         for _ in range(100):
             back.take(topic="ballast")
         for n in range(heavy.acknowledged):

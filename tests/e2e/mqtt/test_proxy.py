@@ -12,7 +12,7 @@ from support.client import Client, unique
 from support.haproxy import SOURCE, Haproxy
 from support.monitoring import ANY_PORT, metrics, value
 from support.ports import free_port
-from support.tls_client import Door, TlsClient, context
+from support.tls_client import TlsClient, TlsListener, context
 from support.wait import wait_until
 
 NOT_AUTHORIZED = 0x87
@@ -69,31 +69,31 @@ def test_a_client_behind_haproxy_is_known_by_its_own_address(daemon, tmp_path, s
 
 @pytest.mark.parametrize("tls", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
 def test_tls_goes_through_haproxy_to_the_broker(daemon, tmp_path, tls):
-    door = Door(tmp_path, proxy=SOURCE).asks_clients()
-    user = door.authority.issue("sensor")
-    one = daemon(door.option())
-    with Haproxy(tmp_path, door.port, "send-proxy-v2") as proxy, \
-            TlsClient(proxy.port, context(door.authority, user, tls)) as client:
+    listener = TlsListener(tmp_path, proxy=SOURCE).asks_clients()
+    user = listener.authority.issue("sensor")
+    broker = daemon(listener.option())
+    with Haproxy(tmp_path, listener.port, "send-proxy-v2") as proxy, \
+            TlsClient(proxy.port, context(listener.authority, user, tls)) as client:
         client.connect(login=None)
-        rows = one.ask_rows("clients list")
+        rows = broker.ask_rows("clients list")
         assert [(row["user"], row["address"]) for row in rows] == \
             [("sensor", "%s:%d" % client.socket.getsockname())]
         client.disconnect()
 
 
 def test_the_certificate_that_haproxy_has_verified_names_the_user(daemon, tmp_path):
-    door = Door(tmp_path)
+    listener = TlsListener(tmp_path)
     both = tmp_path / "both.pem"
-    both.write_text(door.server.cert.read_text() + door.server.key.read_text())
-    bind = f"ssl crt {both} ca-file {door.authority.pem} verify optional"
+    both.write_text(listener.server.cert.read_text() + listener.server.key.read_text())
+    bind = f"ssl crt {both} ca-file {listener.authority.pem} verify optional"
     entry = Entry(daemon, query="&proxy_user=cn")
     with Haproxy(tmp_path, entry.port, "send-proxy-v2-ssl-cn", bind) as proxy:
-        of = context(door.authority, door.authority.issue("sensor-7"))
+        of = context(listener.authority, listener.authority.issue("sensor-7"))
         with TlsClient(proxy.port, of) as client:
             client.connect(login=None)
             assert entry.client(client.client_id)["user"] == "sensor-7"
             client.disconnect()
-        with TlsClient(proxy.port, context(door.authority)) as nobody:
+        with TlsClient(proxy.port, context(listener.authority)) as nobody:
             nobody.connect(reason=NOT_AUTHORIZED, login=None)
 
 

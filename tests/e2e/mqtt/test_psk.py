@@ -20,7 +20,7 @@ KEY, OTHER = "10112233445566778899aabbccddeeff", "ff" * 16
 VERSIONS = pytest.mark.parametrize("version", ["-tls1_2", "-tls1_3"])
 
 
-class KeyDoor:
+class PskListener:
     """A listener with shared keys, of a daemon that lets nobody in without a name."""
 
     def __init__(self, daemon, directory, query="", *options):
@@ -42,90 +42,92 @@ class KeyDoor:
 
 
 @pytest.fixture
-def door(daemon, tmp_path):
-    return KeyDoor(daemon, tmp_path)
+def listener(daemon, tmp_path):
+    return PskListener(daemon, tmp_path)
 
 
 @VERSIONS
-def test_a_client_with_a_shared_key_is_who_the_key_belongs_to(door, version):
+def test_a_client_with_a_shared_key_is_who_the_key_belongs_to(listener, version):
     """Since 2.0.12, Mosquitto's clients use a shared key only with TLS 1.2."""
     topic = unique("tools")
-    add_rules(door.one, f"user sensor\ntopic readwrite {topic}")
-    sub = Sub(At(door.port), wire.V5, "--psk", KEY, "--psk-identity", "sensor", "--tls-version",
+    add_rules(listener.one, f"user sensor\ntopic readwrite {topic}")
+    sub = Sub(At(listener.port), wire.V5, "--psk", KEY, "--psk-identity", "sensor", "--tls-version",
               "tlsv1.2", "-t", topic, "-q", 1, "-C", 1)
-    assert door.users() == ["sensor"]
+    assert listener.users() == ["sensor"]
     packets = wire.connect("", login=None) + wire.publish(topic, b"hidden") + wire.disconnect()
-    s_client(door.port, "-psk", KEY, "-psk_identity", "sensor", version, "-ign_eof", sends=packets)
+    s_client(listener.port, "-psk", KEY, "-psk_identity", "sensor", version, "-ign_eof",
+             sends=packets)
     assert sub.lines() == ["hidden"]
-    assert handshakes(door.one)["full"] >= 2 and handshakes(door.one)["resumed"] == 0
+    assert handshakes(listener.one)["full"] >= 2 and handshakes(listener.one)["resumed"] == 0
 
 
 @VERSIONS
-def test_a_wrong_key_and_an_unknown_identity_get_no_entry(door, version):
+def test_a_wrong_key_and_an_unknown_identity_get_no_entry(listener, version):
     for key, identity in ((OTHER, "sensor"), (KEY, "nobody"), (KEY, "sensors")):
-        said = s_client(door.port, "-psk", key, "-psk_identity", identity, version)
+        said = s_client(listener.port, "-psk", key, "-psk_identity", identity, version)
         assert "alert" in said, (key, identity)
-    wait_until(lambda: handshakes(door.one)["failed"] == 3, "three failed handshakes")
-    assert handshakes(door.one)["full"] == 0
-    assert door.pub().returncode == 0
+    wait_until(lambda: handshakes(listener.one)["failed"] == 3, "three failed handshakes")
+    assert handshakes(listener.one)["full"] == 0
+    assert listener.pub().returncode == 0
 
 
 @VERSIONS
-def test_openssl_by_a_shared_key(door, version):
+def test_openssl_by_a_shared_key(listener, version):
     words = ("-psk", KEY, "-psk_identity", "sensor", version)
-    said = s_client(door.port, *words)
+    said = s_client(listener.port, *words)
     assert "PSK" in said if version == "-tls1_2" else "Reused, TLSv1.3" in said
     assert "no peer certificate available" in said
     # There is no ticket by which one would come back without the key.
     assert "TLS session ticket:" not in said
-    assert "alert" in s_client(door.port, version)
+    assert "alert" in s_client(listener.port, version)
 
 
-def test_the_identity_counts_whatever_user_name_stands_beside_it(door):
+def test_the_identity_counts_whatever_user_name_stands_beside_it(listener):
     for user in ("admin", "sensor"):
-        assert door.pub(KEY, "sensor", "-u", user, "-P", "x").returncode == 0
+        assert listener.pub(KEY, "sensor", "-u", user, "-P", "x").returncode == 0
 
 
 def test_with_user_from_none_the_key_only_opens_the_door(daemon, tmp_path):
-    door = KeyDoor(daemon, tmp_path, "&user_from=none")
-    assert door.pub().returncode != 0
-    assert handshakes(door.one)["full"] == 1
+    listener = PskListener(daemon, tmp_path, "&user_from=none")
+    assert listener.pub().returncode != 0
+    assert handshakes(listener.one)["full"] == 1
 
 
 @VERSIONS
 def test_a_hint_and_a_certificate_beside_the_keys(daemon, tmp_path, version):
     authority = Authority(tmp_path / "authority")
     server = authority.issue("server")
-    door = KeyDoor(daemon, tmp_path,
-                   f"&psk_hint=plant%207&cert={server.cert}&key={server.key}")
-    said = s_client(door.port, "-psk", KEY, "-psk_identity", "sensor", version,
+    listener = PskListener(daemon, tmp_path,
+                           f"&psk_hint=plant%207&cert={server.cert}&key={server.key}")
+    said = s_client(listener.port, "-psk", KEY, "-psk_identity", "sensor", version,
                     *(("-cipher", "PSK") if version == "-tls1_2" else ()))
     assert "no peer certificate available" in said
     if version == "-tls1_2":
         assert "PSK identity hint: plant 7" in said
-    assert "subject=CN=server" in s_client(door.port, version, "-nameopt", "RFC2253")
+    assert "subject=CN=server" in s_client(listener.port, version, "-nameopt", "RFC2253")
     # Who shows neither is nobody.
-    done = tls_pub(door.port, "--cafile", authority.pem, "-t", "t", "-m", "x")
+    done = tls_pub(listener.port, "--cafile", authority.pem, "-t", "t", "-m", "x")
     assert done.returncode != 0 and "not authori" in done.stderr.lower()
     # The identity was offered, but not with its key: nobody is taken for its owner.
-    failed = handshakes(door.one)["failed"]
-    assert "alert" in s_client(door.port, "-psk", OTHER, "-psk_identity", "sensor", version,
+    failed = handshakes(listener.one)["failed"]
+    assert "alert" in s_client(listener.port, "-psk", OTHER, "-psk_identity", "sensor", version,
                                *(("-cipher", "PSK") if version == "-tls1_2" else ()))
-    wait_until(lambda: handshakes(door.one)["failed"] == failed + 1, "one more failed handshake")
+    wait_until(lambda: handshakes(listener.one)["failed"] == failed + 1,
+               "one more failed handshake")
 
 
-def test_keys_are_read_again(door):
-    assert door.pub(OTHER, "new").returncode != 0
-    door.write(f"new:{OTHER}")
-    door.one.process.send_signal(signal.SIGHUP)
-    door.one.await_text("certificates were read again")
-    wait_until(lambda: door.pub(OTHER, "new").returncode == 0, "the new key to be accepted")
-    assert door.pub().returncode != 0
-    door.write("new:zz")
-    ctl = ctl_of(door.one)
+def test_keys_are_read_again(listener):
+    assert listener.pub(OTHER, "new").returncode != 0
+    listener.write(f"new:{OTHER}")
+    listener.one.process.send_signal(signal.SIGHUP)
+    listener.one.await_text("certificates were read again")
+    wait_until(lambda: listener.pub(OTHER, "new").returncode == 0, "the new key to be accepted")
+    assert listener.pub().returncode != 0
+    listener.write("new:zz")
+    ctl = ctl_of(listener.one)
     assert "line 1: the key of 'new': expected 2 to 128 hexadecimal digits" in \
         ctl.refused("config", "reload")
-    assert door.pub(OTHER, "new").returncode == 0
+    assert listener.pub(OTHER, "new").returncode == 0
 
 
 @pytest.mark.parametrize("text, why", [
@@ -155,7 +157,7 @@ def test_parameters_that_do_not_fit_are_told(tmp_path, query, why):
     assert why in refusal(tmp_path, f"--listener=mqtts://127.0.0.1:1?{query}")
 
 
-def test_plain_bytes_on_a_listener_with_keys(door):
-    with Client(door.port) as client:
+def test_plain_bytes_on_a_listener_with_keys(listener):
+    with Client(listener.port) as client:
         client.send(wire.connect("plain"))
         client.expect_closed()

@@ -128,8 +128,8 @@ def test_no_matching_subscribers(broker, version):
 
 @rule("[MQTT-3.2.2-11] a QoS above the server's maximum ends the connection with 0x9B", NEW)
 def test_max_qos(daemon, version):
-    one = daemon("--mqtt.max_qos=1")
-    with one.connected() as client:
+    broker = daemon("--mqtt.max_qos=1")
+    with broker.connected() as client:
         assert client.subscribe((unique("granted"), 2)).codes == [1]
         client.send(wire.publish("t", b"x", 2))
         client.expect_refusal(0x9B)
@@ -300,9 +300,9 @@ def test_retained_expiry(broker, version):
 @rule("[MQTT-4.7.2-1, MQTT311-4.7.2-1] a leading wildcard does not match a topic that starts with "
       "$")
 def test_dollar(daemon, version):
-    one, topic = daemon(), "$dollar"
-    add_rules(one, f"topic readwrite {topic}/#")
-    with one.connected(version) as client, one.connected(version) as other:
+    broker, topic = daemon(), "$dollar"
+    add_rules(broker, f"topic readwrite {topic}/#")
+    with broker.connected(version) as client, broker.connected(version) as other:
         client.subscribe("#", "+/" + topic, "+/+")
         client.send(wire.publish(topic + "/x", b"hidden", 1, 5, version=version))
         client.expect(wire.PUBACK, packet_id=5)

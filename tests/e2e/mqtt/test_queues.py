@@ -26,23 +26,23 @@ def forget(one, version, name):
 
 @rule("a forgotten session stops no publisher and no subscriber, and is named")
 def test_forgotten_session(daemon, version):
-    one = daemon(f"--limits.max_queued_messages={ROOM}")
+    broker = daemon(f"--limits.max_queued_messages={ROOM}")
     names = [unique("forgotten") for _ in range(3)]
     for name in names:
-        forget(one, version, name)
-    topic, live = unique("plant"), one.connected(version)
+        forget(broker, version, name)
+    topic, live = unique("plant"), broker.connected(version)
     live.subscribe((topic, 1))
-    senders = [one.connected(V311), one.connected(V5)]
+    senders = [broker.connected(V311), broker.connected(V5)]
     for n in range(5 * ROOM):
         for number, sender in enumerate(senders):
             assert sender.publish(topic, f"{number}/{n}", 1, n + 1).reason == 0
             live.take(f"{number}/{n}")
     live.expect_silence()
-    assert dropped(one) == {"queue_full": len(names) * (len(senders) * 5 * ROOM - ROOM)}
+    assert dropped(broker) == {"queue_full": len(names) * (len(senders) * 5 * ROOM - ROOM)}
 
     for name in names:
-        one.await_text(f"problem: {name}: Its queue is full")
-    ctl = ctl_of(one)
+        broker.await_text(f"problem: {name}: Its queue is full")
+    ctl = ctl_of(broker)
     queues = ctl.record("status")["queues"]
     assert (queues["at_95"], queues["when_full"]) == (len(names), "drop_oldest")
     assert {row["client"] for row in ctl.rows("drops")} == set(names)
@@ -54,22 +54,22 @@ def test_forgotten_session(daemon, version):
 
     for name in names:
         ctl.record("sessions", "delete", name, "--force")
-    wait_until(lambda: one.ask("status")["queues"]["at_50"] == 0, "no queue to be reported")
+    wait_until(lambda: broker.ask("status")["queues"]["at_50"] == 0, "no queue to be reported")
 
 
 @rule("a publisher that waits for a full queue is served in all else")
 def test_blocked_publisher_is_served(daemon, version):
-    one = daemon("--limits.max_queued_messages=1", "--queue_full=block topic orders/#")
-    forget(one, version, unique("forgotten"))
-    with one.connected(version, keep_alive=60) as sender:
+    broker = daemon("--limits.max_queued_messages=1", "--queue_full=block topic orders/#")
+    forget(broker, version, unique("forgotten"))
+    with broker.connected(version, keep_alive=60) as sender:
         assert sender.publish("telemetry", b"1", 1, 1).reason == 0
         assert sender.publish("telemetry", b"2", 1, 2).reason == 0
         sender.send(wire.publish("orders/1", b"3", 1, 3, version=version))
-        wait_until(lambda: one.ask("status")["publishers_blocked"] == 1, "the publisher to wait")
+        wait_until(lambda: broker.ask("status")["publishers_blocked"] == 1, "the publisher to wait")
         sender.ping()
         sender.subscribe(("own", 1))
-        with one.connected(version) as other:
+        with broker.connected(version) as other:
             other.publish("own", b"x", 0)
         sender.take("x")
         sender.disconnect()
-    wait_until(lambda: one.ask("status")["publishers_blocked"] == 0, "the end of the wait")
+    wait_until(lambda: broker.ask("status")["publishers_blocked"] == 0, "the end of the wait")

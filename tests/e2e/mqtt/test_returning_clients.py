@@ -24,37 +24,37 @@ def subscribers(directory, port, login=lambda name: LOGIN):
 
 
 def test_clients_return_after_switchovers(pair, tmp_path):
-    one = pair()
-    with shared_address(one) as port, subscribers(tmp_path, port) as clients:
-        await_all(one.primary, clients)
+    cluster = pair()
+    with shared_address(cluster) as port, subscribers(tmp_path, port) as clients:
+        await_all(cluster.primary, clients)
         for _ in range(scaled(1, 10)):
-            one.await_sync()
-            one.switch_over(one.primary)
-            await_all(one.primary, clients)
+            cluster.await_sync()
+            cluster.switch_over(cluster.primary)
+            await_all(cluster.primary, clients)
 
 
 def test_clients_return_after_restarts_and_an_outage_of_the_login_service(daemon, tmp_path):
     passwords = written(tmp_path / "passwords", scram_line("local", "right"))
     local = {"user": "local", "password": "right"}
     with backend() as server:
-        one = daemon(url(server), LONG_TIMEOUT, f"--auth.password_file={passwords}")
-        with subscribers(tmp_path, one.port, lambda name: (name, f"{name}-password")) as clients:
-            await_all(one, clients, **local)
+        broker = daemon(url(server), LONG_TIMEOUT, f"--auth.password_file={passwords}")
+        with subscribers(tmp_path, broker.port, lambda name: (name, f"{name}-password")) as clients:
+            await_all(broker, clients, **local)
             for _ in range(scaled(1, 10)):
-                one.stop()
-                one.start()
-                await_all(one, clients, **local)
+                broker.stop()
+                broker.start()
+                await_all(broker, clients, **local)
 
-            one.stop()
+            broker.stop()
             server.answer, server.logins = lambda login: (503, b""), []
-            one.start()
+            broker.start()
 
             def attempts():
                 users = [login["username"] for login in server.logins]
                 return min(users.count(make.__name__) for make, _ in CLIENTS)
 
-            wait_until(lambda: attempts() >= 2, "a second attempt for each client", one.text)
-            assert "it responds with HTTP 503" in str(one.ask_rows("problems"))
+            wait_until(lambda: attempts() >= 2, "a second attempt for each client", broker.text)
+            assert "it responds with HTTP 503" in str(broker.ask_rows("problems"))
             time.sleep(scaled(0, 20))  # The length of the outage.
             server.answer = decide
-            await_all(one, clients, **local)
+            await_all(broker, clients, **local)

@@ -127,8 +127,8 @@ def test_will_denied(ruled, version):
 
 @rule("anonymous clients have the rules before the first user")
 def test_acl_anonymous(daemon, tmp_path, version):
-    one = daemon(f"--auth.acl_file={written(tmp_path / 'rules', RULES)}")
-    with one.connected(version) as client:
+    broker = daemon(f"--auth.acl_file={written(tmp_path / 'rules', RULES)}")
+    with broker.connected(version) as client:
         codes = client.subscribe("public/x", "own/x", "home/x").codes
         assert [code < 0x80 for code in codes] == [True, False, False]
 
@@ -136,11 +136,11 @@ def test_acl_anonymous(daemon, tmp_path, version):
 @rule("SIGHUP reads the rules again; they hold for what is there already")
 def test_acl_reload(daemon, tmp_path, version):
     path = written(tmp_path / "rules", "topic readwrite #\n")
-    one = daemon(f"--auth.acl_file={path}")
-    with one.connected(version) as client:
+    broker = daemon(f"--auth.acl_file={path}")
+    with broker.connected(version) as client:
         client.subscribe("a", "b")
         path.write_text("topic readwrite b\ntopic write a\n")
-        reload(one)
+        reload(broker)
         client.publish("a", b"x", 1)
         client.publish("b", b"y")
         client.take(b"y", topic="b")
@@ -156,12 +156,12 @@ def test_a_wrong_acl_file_names_its_line(daemon, tmp_path):
 def test_subscriptions_reload(daemon, tmp_path, version):
     every, narrow = "topic readwrite #\n", "topic readwrite #\ntopic subscribe a/+\n"
     path = written(tmp_path / "rules", every)
-    one = daemon(f"--auth.acl_file={path}")
-    ctl = ctl_of(one)
-    with one.connected(version) as client, one.connected(V5) as sender:
+    broker = daemon(f"--auth.acl_file={path}")
+    ctl = ctl_of(broker)
+    with broker.connected(version) as client, broker.connected(V5) as sender:
         client.subscribe(("#", 1), ("a/+", 0))
         path.write_text(narrow)
-        reload(one)
+        reload(broker)
         assert client.subscribe("b/#").codes[0] == (0x87 if version == V5 else 0x80)
         sender.publish("b", b"lost", 1)
         sender.publish("a/1", b"x", 1)
@@ -171,7 +171,7 @@ def test_subscriptions_reload(daemon, tmp_path, version):
         drops = ctl.rows("drops", f"--client={client.client_id}")
         assert [(row["reason"], row["topic"]) for row in drops] == [("not_authorized", "b")]
         path.write_text(every)
-        reload(one)
+        reload(broker)
         sender.publish("b", b"y", 1)
         client.take(b"y", topic="b", qos=1)
 
@@ -193,15 +193,15 @@ def test_a_listener_has_users_and_rules_of_its_own(daemon, tmp_path):
     outer = written(tmp_path / "outer", scram_line("eve", "eve-password"))
     rules = written(tmp_path / "rules", "user eve\ntopic readwrite public/#\n")
     port = free_port()
-    one = daemon(f"--auth.password_file={inner}",
-                 f"--listener=mqtt://127.0.0.1:{port}?auth.password_file={outer}&"
-                 f"auth.acl_file={rules}&auth.anonymous=false")
-    ctl = ctl_of(one)
+    broker = daemon(f"--auth.password_file={inner}",
+                    f"--listener=mqtt://127.0.0.1:{port}?auth.password_file={outer}&"
+                    f"auth.acl_file={rules}&auth.anonymous=false")
+    ctl = ctl_of(broker)
     with Client(port) as ann:
         ann.connect(user="ann", password="ann-password", reason=0x86)
-    with Client(one.port) as eve:
+    with Client(broker.port) as eve:
         eve.connect(user="eve", password="eve-password", reason=0x86)
-    with Client(port) as eve, as_user(one, "ann") as ann:
+    with Client(port) as eve, as_user(broker, "ann") as ann:
         eve.connect("both", user="eve", password="eve-password",
                     will=wire.Will("secret/will", b"x"), **keep(V5))
         assert eve.publish("secret/x", b"x", 1).reason == 0x87
@@ -209,7 +209,8 @@ def test_a_listener_has_users_and_rules_of_its_own(daemon, tmp_path):
         ann.subscribe("secret/#")
         assert ctl.record("acl", "test", "publish", "secret/x", "--client=both")["allowed"] is False
         eve.drop()
-        wait_until(lambda: not one.ask("clients show", client="both")["connected"], "eve to leave")
+        wait_until(lambda: not broker.ask("clients show", client="both")["connected"],
+                   "eve to leave")
         ann.expect_silence()  # Its listener would not have let it publish the will.
         ann.unsubscribe("secret/#")
         ann.publish("secret/x", b"kept", 1)
@@ -222,7 +223,7 @@ def test_a_listener_has_users_and_rules_of_its_own(daemon, tmp_path):
     asked = ctl.record("acl", "test", "publish", "a", "--user=eve", f"--listener={port}")
     assert (asked["allowed"], asked["listener"]) == (False, f"mqtt://127.0.0.1:{port}")
     written(tmp_path / "outer", scram_line("bob", "bob-password"))
-    reload(one)
+    reload(broker)
     with Client(port) as bob:
         bob.connect(user="bob", password="bob-password")
 

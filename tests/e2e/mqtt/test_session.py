@@ -208,21 +208,21 @@ def test_expiry_large(broker, version, seconds):
 
 @rule("queue_full = reject: a message that was acknowledged with success is never lost")
 def test_full_queue(daemon, version):
-    one, topic, name = daemon("--limits.max_queued_messages=5",
-                              "--queue_full=reject"), "full", "full"
-    with resume(one, version, name, present=False) as client:
+    broker, topic, name = daemon("--limits.max_queued_messages=5",
+                                 "--queue_full=reject"), "full", "full"
+    with resume(broker, version, name, present=False) as client:
         client.subscribe((topic, 1))
         client.disconnect()
-    with one.connected(version) as sender:
+    with broker.connected(version) as sender:
         for n in range(1, 6):
             assert sender.publish(topic, str(n), 1, n).reason == 0
         sender.send(wire.publish(topic, b"6", 1, 6, version=version))
         if version == V5:
             sender.expect(wire.PUBACK, reason=0x97)
         else:  # 3.1.1 has no reason code, so the broker holds the acknowledgement back.
-            wait_until(lambda: one.ask("status")["publishers_blocked"], "the publisher to wait")
+            wait_until(lambda: broker.ask("status")["publishers_blocked"], "the publisher to wait")
             sender.ping()
-    with resume(one, version, name) as client:
+    with resume(broker, version, name) as client:
         for n in range(1, 6):
             client.take(str(n))
 
@@ -230,13 +230,14 @@ def test_full_queue(daemon, version):
 @rule("QoS 0 messages wait for an absent session only where the setting says so")
 @pytest.mark.parametrize("setting", ["true", "false"])
 def test_queue_qos0(daemon, version, setting):
-    one, topic, name = daemon(f"--mqtt.queue_qos0={setting}"), "zero", "zero"
-    with resume(one, version, name, present=False) as client, one.connected(version) as sender:
+    broker, topic, name = daemon(f"--mqtt.queue_qos0={setting}"), "zero", "zero"
+    with resume(broker, version, name, present=False) as client, \
+            broker.connected(version) as sender:
         client.subscribe((topic, 1))
         client.disconnect()
         sender.publish(topic, b"x", 0)
         sender.publish(topic, b"y", 1)
-        with resume(one, version, name) as again:
+        with resume(broker, version, name) as again:
             if setting == "true":
                 again.take("x", qos=0)
             again.take("y", qos=1)

@@ -30,7 +30,8 @@ def test_the_view_of_the_host_equals_the_truth(pair, daemon, kind, late_s, grace
     def start(stations):
         for one in stations:
             one.is_running = True
-        plant.until(lambda: all(one.is_subscribed for one in stations), "the nodes to return")
+        plant.until(lambda: all(station.is_subscribed for station in stations),
+                    "the nodes to return")
 
     def start_host():
         host.is_running = True

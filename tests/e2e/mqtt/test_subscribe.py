@@ -33,8 +33,8 @@ MATCHES = [
 @rule("[MQTT-4.7.1-1, MQTT311-4.7.1-2] wildcards match what the specification's examples say")
 @pytest.mark.parametrize("name, yes, no", MATCHES, ids=[row[0] for row in MATCHES])
 def test_matching(daemon, version, name, yes, no):
-    one = daemon()
-    with one.connected(version) as client, one.connected(version) as sender:
+    broker = daemon()
+    with broker.connected(version) as client, broker.connected(version) as sender:
         client.subscribe(name)
         for topic in [t for t in no + yes if t]:
             sender.publish(topic, b"x", 1)
@@ -271,9 +271,9 @@ def test_shared_unsubscribe(broker, version):
 
 
 def test_a_slow_subscriber_gets_retained_messages_that_exceed_its_outbox(daemon):
-    one = daemon()
+    broker = daemon()
     topics = {f"camera/{number}" for number in range(80)}
-    with one.connected() as camera, one.connected() as viewer:
+    with broker.connected() as camera, broker.connected() as viewer:
         for topic in topics:
             camera.publish(topic, bytes(300_000), qos=1, retain=True)
         viewer.subscribe(("camera/#", 0))

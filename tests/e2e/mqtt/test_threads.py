@@ -14,7 +14,7 @@ from support.monitoring import ANY_PORT, metrics, value
 from support.rule import ALL, rule
 from support.scale import scaled, seed
 from support.sessions import keep
-from support.tls_client import Door
+from support.tls_client import TlsListener
 from support.wait import wait_until
 
 CLIENTS = 200
@@ -122,15 +122,15 @@ def test_take_over_storm(broker, version):
 
 def churn(broker, number, count):
     """Clients that come and go in each way there is."""
-    dice = random.Random(number)
+    rng = random.Random(number)
     for _ in range(count):
-        version, name = dice.choice(ALL), unique(f"churn{number}")
+        version, name = rng.choice(ALL), unique(f"churn{number}")
         client = broker.client(version)
-        way = dice.randrange(6)
+        way = rng.randrange(6)
         if way == 0:  # Says nothing.
             client.drop()
         elif way == 1:  # Half a packet.
-            client.send(wire.connect(name, version)[:dice.randrange(1, 12)])
+            client.send(wire.connect(name, version)[:rng.randrange(1, 12)])
             client.drop()
         elif way == 2:  # Gone before the answer.
             client.send(wire.connect(name, version, will=wire.Will("churn/will")))
@@ -149,26 +149,26 @@ def churn(broker, number, count):
 @pytest.mark.scaled
 def test_many_clients_come_and_go(daemon):
     """They leave nothing behind, and nobody else notices."""
-    one, first, each = daemon(), seed(), scaled(50, 250)
-    with one.connected() as witness:
+    broker, first, each = daemon(), seed(), scaled(50, 250)
+    with broker.connected() as witness:
         witness.subscribe(("witness", 1))
-        in_parallel([functools.partial(churn, one, first + n, each) for n in range(8)])
+        in_parallel([functools.partial(churn, broker, first + n, each) for n in range(8)])
         for n in range(10):
             witness.send(wire.publish("witness", str(n), 1, n + 1))
             got = {witness.receive().type, witness.receive().type}
             assert got == {wire.PUBACK, wire.PUBLISH}
 
     def is_empty():
-        status = one.ask("status")
+        status = broker.ask("status")
         return not any(map(status.get, ("connections", "sessions", "publishers_blocked", "queued")))
 
-    wait_until(is_empty, "the end of all connections and sessions", lambda: one.ask("status"))
+    wait_until(is_empty, "the end of all connections and sessions", lambda: broker.ask("status"))
 
 
 def test_a_stop_in_full_traffic_is_clean(daemon):
     """SIGTERM while all threads are busy: exit code 0, and everybody's connection ends."""
-    one = daemon()
-    clients = [one.connected() for _ in range(40)]
+    broker = daemon()
+    clients = [broker.connected() for _ in range(40)]
     for client in clients:
         client.subscribe(("busy", 1))
 
@@ -179,25 +179,25 @@ def test_a_stop_in_full_traffic_is_clean(daemon):
 
     def stop():
         assert clients[5].take().topic == "busy"
-        one.stop()
+        broker.stop()
 
     in_parallel([*(functools.partial(publish, client) for client in clients[:4]), stop])
     for client in clients:
         client.drop()
-    one.start()  # The fixture stops a running daemon.
+    broker.start()  # The fixture stops a running daemon.
 
 
 @pytest.mark.once
 def test_connections_move_to_the_network_threads_and_back(daemon, tmp_path):
     """A TLS handshake moves a hub. Its other clients go on, and their messages stay in order."""
-    door = Door(tmp_path)
-    one = daemon(ANY_PORT, door.option(), "--threads.net=2", "--threads.net_always=false")
+    listener = TlsListener(tmp_path)
+    broker = daemon(ANY_PORT, listener.option(), "--threads.net=2", "--threads.net_always=false")
 
     def await_threads(count):
-        wait_until(lambda: value(metrics(one), "tandemq_net_threads_in_use") == count,
+        wait_until(lambda: value(metrics(broker), "tandemq_net_threads_in_use") == count,
                    f"{count} network threads in use")
 
-    with one.connected() as sender, door.connected() as receiver:
+    with broker.connected() as sender, listener.connected() as receiver:
         receiver.subscribe(("moving", 1))
 
         def exchange(qos):
@@ -209,7 +209,8 @@ def test_connections_move_to_the_network_threads_and_back(daemon, tmp_path):
         for qos in (0, 1):
             await_threads(0)
             exchange(qos)
-            silent = [Client(door.port) for _ in range(2)]  # One unfinished handshake for each hub.
+            # One unfinished handshake for each hub.
+            silent = [Client(listener.port) for _ in range(2)]
             exchange(qos)
             await_threads(2)
             exchange(qos)

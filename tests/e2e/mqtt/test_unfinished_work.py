@@ -33,28 +33,28 @@ def switchover(one):
 
 @pytest.mark.parametrize("change_primary", [switchover, crash])
 def test_retained_messages_of_a_suback_continue_on_the_next_primary(pair, change_primary):
-    one, count = pair(), 1200
-    publish_many(one, [f"state/{n}" for n in range(count)], retain=True)
-    with one.connected(client_id="reader", **PERSISTENT) as reader:
+    cluster, count = pair(), 1200
+    publish_many(cluster, [f"state/{n}" for n in range(count)], retain=True)
+    with cluster.connected(client_id="reader", **PERSISTENT) as reader:
         reader.subscribe(("state/#", 1))
-        one.await_equal()
-        change_primary(one)
-    with one.connected(client_id="reader", **PERSISTENT) as reader:
+        cluster.await_equal()
+        change_primary(cluster)
+    with cluster.connected(client_id="reader", **PERSISTENT) as reader:
         assert sorted(take_numbers(reader, count)) == list(range(count))
         reader.expect_silence()
 
 
 def test_a_shared_group_gets_the_messages_of_a_member_that_died_with_the_primary(pair):
-    one, count = pair(), 500
-    with one.connected(client_id="survivor", **PERSISTENT) as survivor:
+    cluster, count = pair(), 500
+    with cluster.connected(client_id="survivor", **PERSISTENT) as survivor:
         survivor.subscribe(("$share/workers/jobs", 1))
         survivor.disconnect()
-    with one.connected(client_id="victim", **PERSISTENT) as victim:
+    with cluster.connected(client_id="victim", **PERSISTENT) as victim:
         victim.subscribe(("$share/workers/jobs", 1))
-        publish_many(one, ["jobs"] * count)
-        one.await_equal()
-        crash(one)
-    with one.connected(client_id="survivor", **PERSISTENT) as survivor:
+        publish_many(cluster, ["jobs"] * count)
+        cluster.await_equal()
+        crash(cluster)
+    with cluster.connected(client_id="survivor", **PERSISTENT) as survivor:
         numbers = take_numbers(survivor, count)
         # The unsent messages move at once. Those in flight wait a second for the victim to return.
         window = 100  # limits.max_inflight

@@ -34,9 +34,9 @@ def option(path, query=""):
 
 
 def test_mosquitto_over_a_unix_socket(daemon, path):
-    one = daemon(option(path))
+    broker = daemon(option(path))
     topic = unique("tools")
-    sub = Sub(one, wire.V5, "--unix", path, "-t", topic, "-q", 1, "-C", 1)
+    sub = Sub(broker, wire.V5, "--unix", path, "-t", topic, "-q", 1, "-C", 1)
     done = subprocess.run(["mosquitto_pub", "--unix", str(path), "-t", topic, "-q", "1",
                            "-m", "near", *TOOL_LOGIN], capture_output=True, timeout=TIMEOUT_S)
     assert done.returncode == 0, done.stderr
@@ -44,10 +44,10 @@ def test_mosquitto_over_a_unix_socket(daemon, path):
 
 
 def test_a_client_is_shown_with_its_user_and_process(daemon, path):
-    one = daemon(option(path))
+    broker = daemon(option(path))
     with UnixClient(path) as client:
         client.connect()
-        row = one.ask_rows("clients list")[0]
+        row = broker.ask_rows("clients list")[0]
         assert row["address"] == f"unix:uid={os.getuid()},pid={os.getpid()}"
         assert row["listener"] == f"unix://{path}"
         client.publish("large", bytes(300_000), 1)
@@ -56,19 +56,19 @@ def test_a_client_is_shown_with_its_user_and_process(daemon, path):
 
 @pytest.mark.parametrize("query, mode", [("", 0o660), ("?mode=0600", 0o600), ("?mode=666", 0o666)])
 def test_the_file_has_the_mode_that_was_asked_for_and_goes_in_the_end(daemon, path, query, mode):
-    one = daemon(option(path, query))
+    broker = daemon(option(path, query))
     status = path.stat()
     assert stat.S_ISSOCK(status.st_mode) and stat.S_IMODE(status.st_mode) == mode
-    one.stop()
+    broker.stop()
     assert not path.exists()
-    one.start()
+    broker.start()
 
 
 def test_a_file_left_by_a_crash_is_replaced(daemon, path):
-    one = daemon(option(path))
-    one.kill()
+    broker = daemon(option(path))
+    broker.kill()
     assert path.exists()
-    one.start()
+    broker.start()
     with UnixClient(path) as client:
         client.connect()
         client.disconnect()

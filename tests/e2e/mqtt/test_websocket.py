@@ -215,12 +215,12 @@ def test_header_flood(served):
 @pytest.mark.also_without_net_threads
 def test_slow_upgrades_end(daemon):
     port = free_port()
-    one = daemon(f"--listener=ws://127.0.0.1:{port}", "--limits.connect_timeout_ms=4000")
+    broker = daemon(f"--listener=ws://127.0.0.1:{port}", "--limits.connect_timeout_ms=4000")
     with WsClient(port) as silent:
         assert answer_to(port, b"") == 408
         assert answer_to(port, request()[:-2]) == 408
         silent.expect_end(1000)  # The time counts on after the upgrade.
-    assert one.ask_rows("clients list") == []
+    assert broker.ask_rows("clients list") == []
 
 
 # ---------------------------------------------------------------- frames

@@ -45,8 +45,8 @@ def connected(network):
 
 def test_pair_create_goes_on_to_add_the_built_in_witness(machines):
     a, b, far = machines("a", "b", "far")
-    for one in (a, b, far):
-        one.install()
+    for machine in (a, b, far):
+        machine.install()
     with creating(a, "create", "--behind-balancer", "--witness=built-in") as (create, join):
         b.run("tandemqctl", *join)
         invitation = next(line for line in create.stdout if "pair join" in line)

@@ -27,11 +27,11 @@ class TwoSites(Booted):
     def __init__(self, a, b):
         super().__init__(a, b)
         self.hosts = [VIP]
-        self.dice = random.Random(1)
+        self.rng = random.Random(1)
 
     @property
     def host(self):
-        return self.dice.choice(self.hosts)
+        return self.rng.choice(self.hosts)
 
 
 def status_of(one):
@@ -132,9 +132,9 @@ async def go_home_twice(a, b, far, etcd):
 
 def test_the_pair_goes_home_twice_without_losing_a_message(machines):
     a, b, far = machines("a", "b", "far")
-    for one in (a, b, far):
-        one.install()
-        one.run("sh", "-c", f"echo {FAR} far.example.com >> /etc/hosts")
+    for machine in (a, b, far):
+        machine.install()
+        machine.run("sh", "-c", f"echo {FAR} far.example.com >> /etc/hosts")
     far.run("systemctl", "start", "tandemq")
     pair_up(a, b)
     a.run("tandemqctl", "passwd", "set", wire.LOGIN[0], "--kind=scram", input=wire.LOGIN[1])

@@ -41,8 +41,8 @@ async def type_command(load, one, command):
 
 def pair_with_user(machines):
     a, b = machines("a", "b")
-    for one in (a, b):
-        one.install()
+    for machine in (a, b):
+        machine.install()
     pair_up(a, b)
     a.run("tandemqctl", "passwd", "set", wire.LOGIN[0], "--kind=scram", input=wire.LOGIN[1])
     return a, b

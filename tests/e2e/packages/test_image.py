@@ -66,7 +66,7 @@ def test_an_image_is_small_and_has_the_right_digests_and_tags(images, name):
     for one in (*image.index["manifests"], image.manifest["config"], *layers):
         assert (digest_of(image.blob(one)), len(image.blob(one))) == (one["digest"], one["size"])
     assert image.config["rootfs"]["diff_ids"] == [
-        digest_of(gzip.decompress(image.blob(one))) for one in layers]
+        digest_of(gzip.decompress(image.blob(layer))) for layer in layers]
     assert (layers[:1] == images["tandemq"].manifest["layers"]) == ("tandemqd" in PROGRAMS[name])
 
     tags = [f"{name}:{tag}" for tag in (image.file.name.split("_")[1], "latest")]
@@ -74,15 +74,15 @@ def test_an_image_is_small_and_has_the_right_digests_and_tags(images, name):
     assert for_docker["RepoTags"] == tags
     assert [image.files[path] for path in (for_docker["Config"], *for_docker["Layers"])] == [
         image.blob(one) for one in (image.manifest["config"], *layers)]
-    assert [one["annotations"]["io.containerd.image.name"].rpartition("/library/")[2]
-            for one in image.index["manifests"]] == tags
+    assert [manifest["annotations"]["io.containerd.image.name"].rpartition("/library/")[2]
+            for manifest in image.index["manifests"]] == tags
 
 
 @pytest.mark.parametrize("name", SIZES_MAX)
 def test_an_image_has_no_other_program_and_names_its_libraries(images, name):
     root = images[name].root
     assert {path.name for path in root.glob("**/*bin/*")} == PROGRAMS[name]
-    listed = {one["name"]: one["version"] for one in
+    listed = {component["name"]: component["version"] for component in
               json.loads((root / "usr/share/tandemq/sbom.cdx.json").read_text())["components"]}
     packages = list(root.glob("var/lib/dpkg/status.d/*"))
     largest = "librdkafka1" if name == "tandemq-kafka" else "rocksdb"

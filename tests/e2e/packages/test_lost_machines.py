@@ -36,8 +36,8 @@ def test_six_commands_make_a_pair_again_after_both_machines_are_lost(machines, t
         ("a", "tandemqctl promote --force"), ("a", "tandemqctl pair add node"),
         ("b", "apt install"), ("b", "tandemqctl pair join")]
     a, b = machines("a", "b")
-    for one in (a, b):
-        one.install()
+    for machine in (a, b):
+        machine.install()
     add_user(a)
     pair_up(a, b)
     trust = ssl.create_default_context(cadata=a.run("sh", "-c", "cat /etc/tandemq/pair/*.crt"))
@@ -91,61 +91,61 @@ def test_six_commands_make_a_pair_again_after_both_machines_are_lost(machines, t
 
 
 def test_a_machine_in_use_is_restored_only_on_demand(machines):
-    [one] = machines("a")
-    one.install()
+    [machine] = machines("a")
+    machine.install()
     local = "/etc/tandemq/conf.d/90-local.conf"
     restore = ("tandemqctl", "backup", "restore", "/tmp/x")
 
     def change(level):
-        one.write(local, f"log.level = {level}\n")
-        one.run("tandemqctl", "passwd", "set", level, input="secret")
-        one.run("tandemqctl", "publish", "hall", level, "--retain", "--qos=1")
+        machine.write(local, f"log.level = {level}\n")
+        machine.run("tandemqctl", "passwd", "set", level, input="secret")
+        machine.run("tandemqctl", "publish", "hall", level, "--retain", "--qos=1")
 
     def expect(level, message):
-        assert one.run("cat", local) == f"log.level = {level}\n"
-        assert message in one.run("tandemqctl", "retained", "get", "hall")
+        assert machine.run("cat", local) == f"log.level = {level}\n"
+        assert message in machine.run("tandemqctl", "retained", "get", "hall")
 
     def refused(*words):
-        done = one.call(*words)
+        done = machine.call(*words)
         assert done.returncode == 1, done.stdout + done.stderr
         return done.stderr
 
     def users():
-        return {line.split(":")[0] for line in one.run("cat", "/etc/tandemq/passwd").split()}
+        return {line.split(":")[0] for line in machine.run("cat", "/etc/tandemq/passwd").split()}
 
-    one.write("/etc/tandemq/passwd", "", "-m600", "-otandemq")
-    one.write("/etc/tandemq/conf.d/80-users.conf", "auth.password_file = /etc/tandemq/passwd\n")
-    one.run("systemctl", "restart", "tandemq")
+    machine.write("/etc/tandemq/passwd", "", "-m600", "-otandemq")
+    machine.write("/etc/tandemq/conf.d/80-users.conf", "auth.password_file = /etc/tandemq/passwd\n")
+    machine.run("systemctl", "restart", "tandemq")
     change("debug")
-    one.run("tandemqctl", "backup", "create", "/tmp/x")
-    one.write(local, "data.dir = /root/planted\n")
-    one.run("tandemqctl", "backup", "create", "/tmp/hostile")
+    machine.run("tandemqctl", "backup", "create", "/tmp/x")
+    machine.write(local, "data.dir = /root/planted\n")
+    machine.run("tandemqctl", "backup", "create", "/tmp/hostile")
     change("warn")
-    before = settings_of(one)
+    before = settings_of(machine)
     assert local in refused(*restore, "--replace")
     assert "--replace" in refused(*restore, "--config=backup")
     assert "belong to the user tandemq" in refused(*restore[:3], "/tmp/hostile", "--replace",
                                                    "--config=backup")
-    one.run("chown", "tandemq", "/tmp/x")
+    machine.run("chown", "tandemq", "/tmp/x")
     assert "could have changed" in refused(*restore, "--replace", "--config=backup")
-    one.run("chown", "root", "/tmp/x")
-    assert settings_of(one) == before
+    machine.run("chown", "root", "/tmp/x")
+    assert settings_of(machine) == before
     expect("warn", "warn")
 
-    assert "NAME.old" in one.call(*restore, "--replace", "--config=current").stderr
+    assert "NAME.old" in machine.call(*restore, "--replace", "--config=current").stderr
     expect("warn", "debug")
-    wait_until(lambda: users() == {"debug"}, "the backup's users", one.text)
-    one.run("cp", "/etc/tandemq/passwd.old", "/etc/tandemq/passwd")
-    assert "warn" in one.run("tandemqctl", "config", "reload")
-    done = json.loads(one.run(*restore, "--replace", "--config=backup", "--json"))
+    wait_until(lambda: users() == {"debug"}, "the backup's users", machine.text)
+    machine.run("cp", "/etc/tandemq/passwd.old", "/etc/tandemq/passwd")
+    assert "warn" in machine.run("tandemqctl", "config", "reload")
+    done = json.loads(machine.run(*restore, "--replace", "--config=backup", "--json"))
     expect("debug", "debug")
-    assert "warn" in one.run("cat", done["config_moved_to"] + "/conf.d/90-local.conf")
+    assert "warn" in machine.run("cat", done["config_moved_to"] + "/conf.d/90-local.conf")
 
     assert "apt purge" in refused("tandemqctl", "backup", "schedule", "/var/lib/tandemq")
-    one.run("tandemqctl", "backup", "schedule", "/srv")
-    assert "7d,4w" in one.run("tandemqctl", "backup", "schedule")
-    one.run("tandemqctl", "backup", "schedule", "--off")
-    one.run("test", "!", "-e", "/var/lib/tandemq/backup.status")
-    one.run("apt-get", "purge", "--yes", "tandemq")
-    assert one.run("find", "/etc", "-maxdepth", "1", "-name", "tandemq*") == ""
-    assert len(one.run("find", "/srv", "-name", "*.tar").split()) == 1
+    machine.run("tandemqctl", "backup", "schedule", "/srv")
+    assert "7d,4w" in machine.run("tandemqctl", "backup", "schedule")
+    machine.run("tandemqctl", "backup", "schedule", "--off")
+    machine.run("test", "!", "-e", "/var/lib/tandemq/backup.status")
+    machine.run("apt-get", "purge", "--yes", "tandemq")
+    assert machine.run("find", "/etc", "-maxdepth", "1", "-name", "tandemq*") == ""
+    assert len(machine.run("find", "/srv", "-name", "*.tar").split()) == 1

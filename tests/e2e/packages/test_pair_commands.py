@@ -23,9 +23,9 @@ KEEPALIVED_CONF = "/etc/tandemq/keepalived.conf"
 def bare(machines):
     """Two machines on which tandemq was installed and nothing else was done."""
     both = machines("a", "b")
-    for one in both:
-        one.install()
-        one.run("systemctl", "start", "tandemq")
+    for machine in both:
+        machine.install()
+        machine.run("systemctl", "start", "tandemq")
     return both
 
 
@@ -49,11 +49,11 @@ def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare, tmp_
     sentence = (f"The pair serves on {VIP}:1883. a is the primary, b takes over: "
                 "at once if only a's process")
     assert all(sentence in said for said in pair_up(a, b))
-    for one in bare:  # Root trusts the settings, so the broker must not be able to change them.
-        assert one.run("find", "/etc/tandemq", "-name", "*.conf", "-not", "-user", "root") == ""
-        assert one.run("stat", "--format=%U %a", "/etc/tandemq/pair/ca.key") == "root 600\n"
-        assert one.unit("ActiveState", of="tandemq-renew.timer") == ["active"]
-        one.run("systemctl", "start", "tandemq-renew.service")
+    for machine in bare:  # Root trusts the settings, so the broker must not be able to change them.
+        assert machine.run("find", "/etc/tandemq", "-name", "*.conf", "-not", "-user", "root") == ""
+        assert machine.run("stat", "--format=%U %a", "/etc/tandemq/pair/ca.key") == "root 600\n"
+        assert machine.unit("ActiveState", of="tandemq-renew.timer") == ["active"]
+        machine.run("systemctl", "start", "tandemq-renew.service")
     devices, ca = Devices(tmp_path), tmp_path / "ca.crt"
     ca.write_text(a.run("cat", "/etc/tandemq/pair/ca.crt"))
     with a.network.inside("client"):
@@ -112,10 +112,10 @@ def test_a_lost_machine_is_replaced_and_a_node_leaves(machines, bare):
 @pytest.fixture
 def far(machines):
     """A third machine, at another site."""
-    [one] = machines("far")
-    one.install()
-    one.run("systemctl", "start", "tandemq")
-    return one
+    [machine] = machines("far")
+    machine.install()
+    machine.run("systemctl", "start", "tandemq")
+    return machine
 
 
 def publish(topic):
@@ -144,7 +144,7 @@ def test_a_third_machine_follows_the_pair_and_leads_when_the_site_is_lost(bare, 
     a, b = bare
     add_user(a)
     pair_up(a, b)
-    before = [one.unit("MainPID") for one in bare]
+    before = [machine.unit("MainPID") for machine in bare]
     with a.network.inside("client"):
         publish("before")
     with creating(a, "add", "follower") as (create, join):
@@ -152,7 +152,7 @@ def test_a_third_machine_follows_the_pair_and_leads_when_the_site_is_lost(bare, 
         created = create.communicate(timeout=TIMEOUT_S)[0]
         assert create.returncode == 0, created
     assert all("far follows the pair and has all its data" in said for said in (created, joined))
-    assert [one.unit("MainPID") for one in bare] == before  # No client was disconnected.
+    assert [machine.unit("MainPID") for machine in bare] == before  # No client was disconnected.
     for name in ("secret", "metrics.token"):
         secret = a.run("cat", f"/etc/tandemq/pair/{name}").strip()
         assert far.call("grep", "-rqF", secret, "/etc/tandemq").returncode == 1
@@ -217,4 +217,4 @@ def test_what_speaks_against_a_pair_is_said_on_both_machines_and_nothing_is_chan
         text = create.communicate(timeout=TIMEOUT_S)[0]
     assert "The code is wrong" in text and "Both machines are called a" in text
     expect_files(before, a, b)
-    assert [one.unit("NRestarts") for one in bare] == [["0"]] * 2
+    assert [machine.unit("NRestarts") for machine in bare] == [["0"]] * 2

@@ -42,8 +42,8 @@ class Clients(Load):
 class Faults:
     """Each fault is a context that ends with the repair, and yields its description."""
 
-    def __init__(self, pair, dice):
-        self.pair, self.dice = pair, dice
+    def __init__(self, pair, rng):
+        self.pair, self.rng = pair, rng
         self.snapshots = {}
         for node in pair.nodes:
             self.take_snapshot(node)
@@ -60,7 +60,7 @@ class Faults:
         node.resume()
 
     def _some(self, machines):
-        return self.dice.sample(machines, min(self.dice.choice((1, 1, 2, 3)), len(machines)))
+        return self.rng.sample(machines, min(self.rng.choice((1, 1, 2, 3)), len(machines)))
 
     @contextlib.contextmanager
     def power_cut(self, machines):
@@ -71,8 +71,8 @@ class Faults:
 
     @contextlib.contextmanager
     def partition(self, machines):
-        one, *others = self.dice.sample(machines, self.dice.choice((2, 3)))
-        direction = self.dice.choice(("both", "to", "from"))
+        one, *others = self.rng.sample(machines, self.rng.choice((2, 3)))
+        direction = self.rng.choice(("both", "to", "from"))
         for other in others:
             self.pair.network.cut(one.host, other.host, direction, "clients")
         yield f"partition of {one} and {others}, direction {direction}"
@@ -97,7 +97,7 @@ class Faults:
     @contextlib.contextmanager
     def revert(self, _):
         """The pair is whole, so the other node has every acknowledged message."""
-        node = self.dice.choice(self.pair.nodes)
+        node = self.rng.choice(self.pair.nodes)
         node.power_off()
         node.disk.close()
         node.disk = self.snapshots.pop(node)
@@ -109,19 +109,19 @@ class Faults:
         """A third of the faults meet a partition too. A revert does not, because no record shows
         that a disk is old: its node must find either the other node or that node's claim."""
         kinds = [fault]
-        if fault not in (self.partition, self.revert) and self.dice.random() < 1 / 3:
+        if fault not in (self.partition, self.revert) and self.rng.random() < 1 / 3:
             kinds.insert(0, self.partition)
         with contextlib.ExitStack() as repairs:
             for kind in kinds:
                 what = repairs.enter_context(kind(self.pair.machines))
-                seconds = self.dice.uniform(*DURATION_S)
+                seconds = self.rng.uniform(*DURATION_S)
                 print(f"  {time.strftime('%X')} {what} for {seconds:.1f} s", flush=True)
                 time.sleep(seconds)
 
     def schedule(self, count):
         kinds = (self.power_cut, self.partition, self.kill, self.pause, self.revert)
         return [kind for _ in range(count // len(kinds))
-                for kind in self.dice.sample(kinds, len(kinds))]
+                for kind in self.rng.sample(kinds, len(kinds))]
 
 
 def test_random_faults_lose_nothing_and_need_no_person(plant):
@@ -143,7 +143,7 @@ def test_random_faults_lose_nothing_and_need_no_person(plant):
     with (contextlib.closing(Faults(pair, random.Random(clients.seed))) as faults,
           pair.network.inside("client")):
         asyncio.run(course(faults))
-    clients.ledger.judge()
+    clients.ledger.verify()
     pair.expect_recovery()
     assert not pair.overlaps()
     assert not any("set_aside" in node.summary() for node in pair.nodes)

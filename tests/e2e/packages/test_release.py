@@ -109,7 +109,7 @@ def test_a_release_is_complete_signed_and_reproducible(clone, tmp_path):
     for name, file in sboms.items():
         sbom = json.loads((dist / name).read_text())
         assert sbom["metadata"]["component"]["version"] == VERSION
-        listed = {one["name"] for one in sbom["components"]}
+        listed = {component["name"] for component in sbom["components"]}
         assert ("libc6" in listed) == (file.suffix == ".tar"), name
         assert ("keepalived" in listed) == ("keepalived" in name), name
     with tarfile.open(dist / chart) as archive:

@@ -69,7 +69,8 @@ def bill_of_materials(program):
     """Maps the name of each library to its version; shared libraries have none."""
     text = output(ROOT / "packaging/components", "sbom", program,
                   env={**os.environ, "VERSION": "1"})
-    return {one["name"]: one.get("version") for one in json.loads(text)["components"]}
+    return {component["name"]: component.get("version")
+            for component in json.loads(text)["components"]}
 
 
 def test_the_bill_of_materials_has_each_archive_and_each_import_of_the_console():

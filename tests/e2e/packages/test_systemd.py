@@ -40,20 +40,20 @@ def test_systemd_keeps_a_node_that_changes_its_role(machines):
     # Other options of the unit can imply this flag, and with it SELinux denies the transition.
     [keepalived] = a.unit("MainPID", of="tandemq-vip")
     assert "NoNewPrivs:\t0" in a.run("cat", f"/proc/{keepalived}/status")
-    processes = [one.unit("MainPID") for one in (a, b)]
+    processes = [machine.unit("MainPID") for machine in (a, b)]
     for primary in (a, b, a):
         primary.run("tandemqctl", "wait", "--role=primary", "--in-sync", "--timeout=50s")
         wait_until(lambda: a.network.holders() == [primary.host], "the virtual IP", primary.text)
         primary.run("tandemqctl", "switchover")
         primary.run("tandemqctl", "wait", "--role=standby", "--in-sync", "--timeout=50s")
-        assert [one.unit("SubState") for one in (a, b)] == [["running"]] * 2, primary.text()
-    assert [one.unit("MainPID") for one in (a, b)] == processes
+        assert [machine.unit("SubState") for machine in (a, b)] == [["running"]] * 2, primary.text()
+    assert [machine.unit("MainPID") for machine in (a, b)] == processes
 
     b.run("tandemqctl", "switchover")  # As docs/guides/upgrade.md has it for upgrades.
     b.run("systemctl", "restart", "tandemq")
     assert "Failed with result" not in b.run("journalctl", "--unit=tandemq")  # As after a timeout.
     assert json.loads(a.run("tandemqctl", "--json", "status"))["role"] == "primary"
-    assert [one.unit("NRestarts") for one in (a, b)] == [["0"]] * 2
+    assert [machine.unit("NRestarts") for machine in (a, b)] == [["0"]] * 2
 
 
 VRRP = """vrrp_instance {0} {{

@@ -29,42 +29,43 @@ def acknowledged(node):
 
 @pytest.mark.parametrize("mode", ["received", "written", "flushed"])
 def test_only_what_asks_for_the_standby_waits_for_it(pair, mode):
-    one = pair(*RULES, mode=mode)
-    one.await_sync()
-    waiting = {topic: one.connected() for topic in ("f/1", "s/1", "t/1")}
-    one.standby.pause()
+    cluster = pair(*RULES, mode=mode)
+    cluster.await_sync()
+    waiting = {topic: cluster.connected() for topic in ("f/1", "s/1", "t/1")}
+    cluster.standby.pause()
     for topic, client in waiting.items():
         publish(client, topic)
-    one.until(lambda: sum(acknowledged(one.primary).values()) >= 3, "three messages taken")
+    cluster.until(lambda: sum(acknowledged(cluster.primary).values()) >= 3, "three messages taken")
     for topic in ("m/1", "l/1"):
-        with one.connected() as client:  # Nothing has to be recorded for a session that ends.
+        with cluster.connected() as client:  # Nothing has to be recorded for a session that ends.
             publish(client, topic)
             client.expect(wire.PUBACK, packet_id=1)
             publish(client, topic, packet_id=2, qos=2)
             client.expect(wire.PUBREC, packet_id=2)
             client.send(wire.ack(wire.PUBREL, 2))  # Its PUBCOMP waits for the standby.
     assert not any(has_answer(client) for client in waiting.values())
-    one.standby.go_on()
+    cluster.standby.go_on()
     for client in waiting.values():
         client.expect(wire.PUBACK, packet_id=1)
         client.drop()
-    assert one.primary.status()["peer"]["in_sync"], "the standby was lost"
-    counts = acknowledged(one.primary)
+    assert cluster.primary.status()["peer"]["in_sync"], "the standby was lost"
+    counts = acknowledged(cluster.primary)
     assert counts["memory"] == counts["local"] == 2, counts
-    one.await_equal()
+    cluster.await_equal()
 
 
 def test_what_goes_to_one_client_stays_in_order(pair):
-    one = pair(*RULES)
-    one.await_sync()
-    with one.connected() as client:
-        one.standby.pause()
+    cluster = pair(*RULES)
+    cluster.await_sync()
+    with cluster.connected() as client:
+        cluster.standby.pause()
         for packet_id, topic in enumerate(("l/1", "t/1", "m/1", "f/1", "l/1"), start=1):
             publish(client, topic, packet_id)
         client.expect(wire.PUBACK, packet_id=1)
-        one.until(lambda: sum(acknowledged(one.primary).values()) >= 5, "five messages taken")
+        cluster.until(lambda: sum(acknowledged(cluster.primary).values()) >= 5,
+                      "five messages taken")
         assert not client.buffer and not has_answer(client)
-        one.standby.go_on()
+        cluster.standby.go_on()
         for packet_id in (2, 3, 4, 5):
             client.expect(wire.PUBACK, packet_id=packet_id)
 
@@ -75,10 +76,10 @@ def test_one_listener_and_one_user_ask_for_something_else(daemon, tmp_path):
     passwords.write_text(profile.PASSWORDS + scram_line("meter", "meter-password"))
     rights.write_text(profile.RULES + "user meter\ntopic write t\n")
     rule = "flushed user meter"
-    one = daemon(f"--listener=mqtt://127.0.0.1:{port}?ack=memory", f"--ack={rule}",
-                 f"--auth.password_file={passwords}", f"--auth.acl_file={rights}")
-    ctl = Ctl(one.directory / "admin.sock")
-    with Client(port) as fast, Client(port) as meter, Client(one.port) as usual:
+    broker = daemon(f"--listener=mqtt://127.0.0.1:{port}?ack=memory", f"--ack={rule}",
+                    f"--auth.password_file={passwords}", f"--auth.acl_file={rights}")
+    ctl = Ctl(broker.directory / "admin.sock")
+    with Client(port) as fast, Client(port) as meter, Client(broker.port) as usual:
         usual.connect("usual")
         fast.connect("fast")
         meter.connect("meter", user="meter", password="meter-password")
@@ -101,9 +102,9 @@ def test_one_listener_and_one_user_ask_for_something_else(daemon, tmp_path):
 def test_a_rule_changes_without_a_restart(daemon, tmp_path):
     file = tmp_path / "tandemq.conf"
     file.write_text("ack = memory topic telemetry/#\n")
-    one = daemon(f"--config={file}")
-    ctl = Ctl(one.directory / "admin.sock")
-    with one.connected() as client:
+    broker = daemon(f"--config={file}")
+    ctl = Ctl(broker.directory / "admin.sock")
+    with broker.connected() as client:
         client.publish("telemetry/1", b"x", qos=1, retain=True)
         file.write_text("# As replication.mode says.\n")
         assert "telemetry/1" not in ctl.text("config", "reload")

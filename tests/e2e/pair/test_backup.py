@@ -18,8 +18,8 @@ SESSION = {"clean": False, "props": {"session_expiry": 100000}}
 
 @pytest.fixture
 def started(daemon):
-    one = daemon()
-    return one, ctl_of(one)
+    broker = daemon()
+    return broker, ctl_of(broker)
 
 
 def data_dir(one):
@@ -92,18 +92,18 @@ def test_a_backup_under_load_holds_all_that_was_acknowledged_before(started, tmp
 
 @pytest.mark.parametrize("delay_ms", [0, 5, 20, 50])
 def test_a_crash_during_a_backup_loses_nothing(started, tmp_path, delay_ms):
-    one, ctl = started
-    leave_session(one)
+    broker, ctl = started
+    leave_session(broker)
     sent = [f"<{n}>" + "x" * 1000 for n in range(300)]
-    publish(one, *sent)
+    publish(broker, *sent)
     stream = ctl.stream("backup", "create", str(tmp_path / "backup"))
-    wait_until(lambda: (one.directory / "data/backup.tmp").exists(), "the copy to begin")
+    wait_until(lambda: (broker.directory / "data/backup.tmp").exists(), "the copy to begin")
     time.sleep(delay_ms / 1000)
-    one.restart()
+    broker.restart()
     stream.communicate()
-    assert queued(one) == sent
+    assert queued(broker) == sent
     target = f"--data-dir={tmp_path / 'target'}"
-    assert not (one.directory / "data/backup.tmp").exists()
+    assert not (broker.directory / "data/backup.tmp").exists()
     if stream.returncode != 0:
         assert not list(tmp_path.glob("backup*"))
     else:
@@ -171,79 +171,80 @@ def moment():
 
 def test_a_point_in_time_is_brought_back(daemon, tmp_path):
     archive = tmp_path / "archive"
-    one = daemon(f"--store.archive_dir={archive}", "--store.log_keep_bytes=1M")
-    ctl = ctl_of(one)
-    leave_session(one)
-    publish(one, "1")
+    broker = daemon(f"--store.archive_dir={archive}", "--store.log_keep_bytes=1M")
+    ctl = ctl_of(broker)
+    leave_session(broker)
+    publish(broker, "1")
     backup = str(tmp_path / "backup")
     ctl.text("backup", "create", backup)
-    publish(one, "2")
+    publish(broker, "2")
     first = moment()
-    publish(one, "3")
-    one.restart()
+    publish(broker, "3")
+    broker.restart()
     second = moment()
-    publish(one, "4", "5")
-    one.stop()
+    publish(broker, "4", "5")
+    broker.stop()
 
     def restore(*options):
-        done = ctl.record("backup", "restore", backup, data_dir(one), "--replace",
+        done = ctl.record("backup", "restore", backup, data_dir(broker), "--replace",
                           f"--archive={archive}", *options)
-        one.start()
-        payloads = queued(one)
-        one.stop()
+        broker.start()
+        payloads = queued(broker)
+        broker.stop()
         return done, payloads
 
     done, payloads = restore(f"--until={first}")
     assert payloads == ["1", "2"]
     assert done["last_at"] <= first and done["timeline"] == 1
     # What was served since is another history.
-    one.start()
-    publish(one, "other")
-    one.stop()
-    assert "timeline 2 begins" in one.text()
+    broker.start()
+    publish(broker, "other")
+    broker.stop()
+    assert "timeline 2 begins" in broker.text()
     done, payloads = restore()
     assert payloads == ["1", "2", "other"]
     assert "use an older one" in ctl.refused(
-        "backup", "restore", backup, data_dir(one), "--replace", f"--archive={archive}",
+        "backup", "restore", backup, data_dir(broker), "--replace", f"--archive={archive}",
         "--until=2001-01-01T00:00:00Z")
-    assert "is not a time" in ctl.refused("backup", "restore", backup, data_dir(one), "--replace",
+    assert "is not a time" in ctl.refused("backup", "restore", backup, data_dir(broker),
+                                          "--replace",
                                           f"--archive={archive}", "--until=yesterday")
     assert restore(f"--until={second}")[1] == ["1", "2", "3"]
-    one.start()
-    publish(one, "third")
-    one.stop()
-    shutil.rmtree(one.directory / "data")
-    one.start()
-    one.stop()
+    broker.start()
+    publish(broker, "third")
+    broker.stop()
+    shutil.rmtree(broker.directory / "data")
+    broker.start()
+    broker.stop()
     assert restore()[1] == ["1", "2", "3", "third"]
     assert restore("--timeline=1")[1] == ["1", "2", "3", "4", "5"]
     assert "ends before --until" in ctl.refused(
-        "backup", "restore", backup, data_dir(one), "--replace", f"--archive={archive}",
+        "backup", "restore", backup, data_dir(broker), "--replace", f"--archive={archive}",
         "--until=2999-01-01T00:00:00Z")
-    one.start()
+    broker.start()
 
 
 def test_an_archive_that_cannot_be_written_holds_nobody_up(daemon, tmp_path):
     archive = tmp_path / "archive"
     archive.write_text("a file stands in the way")
-    one = daemon(f"--store.archive_dir={archive}")
-    leave_session(one)
-    publish(one, "1", "2")
-    one.await_text("the log cannot be archived")
+    broker = daemon(f"--store.archive_dir={archive}")
+    leave_session(broker)
+    publish(broker, "1", "2")
+    broker.await_text("the log cannot be archived")
 
     def is_reported():
         return any(row.get("kind") == "archive_stalled" and not row["resolved"]
-                   for row in one.ask_rows("problems") or ())
+                   for row in broker.ask_rows("problems") or ())
 
-    wait_until(is_reported, "the problem", one.text)
+    wait_until(is_reported, "the problem", broker.text)
     archive.unlink()
-    one.await_text("the log is archived again")
-    wait_until(lambda: not is_reported(), "the end of the problem", one.text)
-    wait_until(lambda: one.ask("store info")["archived"] >= 3, "three archived records")
+    broker.await_text("the log is archived again")
+    wait_until(lambda: not is_reported(), "the end of the problem", broker.text)
+    wait_until(lambda: broker.ask("store info")["archived"] >= 3, "three archived records")
     shutil.rmtree(archive)
-    publish(one, "3")
-    one.await_text("was deleted while it was written")
-    wait_until(lambda: list(archive.glob("log-*.tqlog")), "a new archive", one.text)
+    publish(broker, "3")
+    broker.await_text("was deleted while it was written")
+    wait_until(lambda: list(archive.glob("log-*.tqlog")), "a new archive", broker.text)
 
 
 def damage(one, marker):
@@ -265,23 +266,23 @@ def damage(one, marker):
 @pytest.fixture
 def damaged(daemon, tmp_path):
     """A broker that is down, whose log is damaged where one of 200 messages stands."""
-    one = daemon()
-    leave_session(one)
-    leave_session(one, "other", "other")
-    publish(one, *(f"<{n}>" + "abcdefgh" * 100 for n in range(200)))
-    publish(one, "kept", topic="other")
-    one.kill()  # An orderly stop writes the tables, which hold the message, too.
-    damage(one, b"<100>")
-    return one, Ctl(tmp_path / "nobody.sock")
+    broker = daemon()
+    leave_session(broker)
+    leave_session(broker, "other", "other")
+    publish(broker, *(f"<{n}>" + "abcdefgh" * 100 for n in range(200)))
+    publish(broker, "kept", topic="other")
+    broker.kill()  # An orderly stop writes the tables, which hold the message, too.
+    damage(broker, b"<100>")
+    return broker, Ctl(tmp_path / "nobody.sock")
 
 
 def test_a_damaged_store_is_not_served_unless_requested(damaged):
-    one, _ = damaged
-    one.launch()
-    assert one.process.wait(TIMEOUT_S) == 1
-    assert "--repair" in one.text()
-    one.options = ("--repair",)
-    one.start()
+    broker, _ = damaged
+    broker.launch()
+    assert broker.process.wait(TIMEOUT_S) == 1
+    assert "--repair" in broker.text()
+    broker.options = ("--repair",)
+    broker.start()
 
 
 @pytest.mark.parametrize("option", ["--repair", "--store.on_damage=quarantine"])

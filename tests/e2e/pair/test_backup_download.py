@@ -20,16 +20,16 @@ def offer_of(stream):
 
 
 def test_a_download_needs_the_password_works_once_and_restores(daemon, tmp_path):
-    one = daemon(ADMIN_HTTP, f"--audit.destination={tmp_path / 'audit'}")
-    ctl = ctl_of(one)
+    broker = daemon(ADMIN_HTTP, f"--audit.destination={tmp_path / 'audit'}")
+    ctl = ctl_of(broker)
     ctl.text("publish", "hall", "kept in the backup", "--retain", "--qos=1")
-    Admin(one).rows("admin add", name="anna", new_password=PASSWORD)
-    admin = Admin(one, user="anna", password=PASSWORD)
+    Admin(broker).rows("admin add", name="anna", new_password=PASSWORD)
+    admin = Admin(broker, user="anna", password=PASSWORD)
     assert "password" in admin.refused("backup download")
 
     stream = admin.post("backup download", password=PASSWORD)
     offer = offer_of(stream)
-    assert "Another backup" in Admin(one).refused("backup download")
+    assert "Another backup" in Admin(broker).refused("backup download")
     assert admin.request("GET", offer["url"][:-1] + "x").status == 404
     response = admin.request("GET", offer["url"])
     content = response.read()
@@ -40,7 +40,7 @@ def test_a_download_needs_the_password_works_once_and_restores(daemon, tmp_path)
     (tmp_path / "backup.tar").write_bytes(content)
     restored = ctl.record("backup", "restore", str(tmp_path / "backup.tar"), f"--data-dir={tmp_path}/new")
     assert restored["messages"] == 1
-    wait_until(lambda: not any((one.directory / "data/backup.tmp").iterdir()), "the copy to go")
+    wait_until(lambda: not any((broker.directory / "data/backup.tmp").iterdir()), "the copy to go")
 
     def is_audited(subject):
         return any(all(part in line for part in (subject, '"anna"', '"ok"'))
@@ -53,30 +53,30 @@ def test_a_download_needs_the_password_works_once_and_restores(daemon, tmp_path)
 
 
 def test_an_abandoned_offer_ends_and_a_low_disk_is_named(daemon):
-    one = daemon(ADMIN_HTTP)
-    admin = Admin(one)
+    broker = daemon(ADMIN_HTTP)
+    admin = Admin(broker)
     stream = admin.post("backup download")
     offer = offer_of(stream)
     stream.close()
-    wait_until(lambda: not any((one.directory / "data/backup.tmp").iterdir()), "the copy to go")
+    wait_until(lambda: not any((broker.directory / "data/backup.tmp").iterdir()), "the copy to go")
     assert admin.request("GET", offer["url"]).status == 404
 
-    low = shutil.disk_usage(one.directory).free + 10 * 2**30
-    one.options = (*one.options, f"--store.low_bytes={low}")
-    one.restart()
-    assert "store.low_bytes" in Admin(one).refused("backup download")
+    low = shutil.disk_usage(broker.directory).free + 10 * 2**30
+    broker.options = (*broker.options, f"--store.low_bytes={low}")
+    broker.restart()
+    assert "store.low_bytes" in Admin(broker).refused("backup download")
 
 
 def test_each_node_knows_the_backups_of_both(pair):
-    one = pair()
+    cluster = pair()
     now = int(time.time() * 1000)
-    (one.standby.directory / "status").write_text(f"{now} no room\n{now - 1} 99 7d\n/mnt/nas\n")
-    (one.standby.directory / "status").rename(one.standby.directory / "data/backup.status")
-    for node in one.nodes:
+    (cluster.standby.directory / "status").write_text(f"{now} no room\n{now - 1} 99 7d\n/mnt/nas\n")
+    (cluster.standby.directory / "status").rename(cluster.standby.directory / "data/backup.status")
+    for node in cluster.nodes:
         def rows():
             return {row["node"]: row for row in node.ask_rows("backup status") or ()}
 
-        one.until(lambda: {name: row["state"] for name, row in rows().items()} == {
-            one.primary.name: "unscheduled", one.standby.name: "failed"}, "both reports")
-        row = rows()[one.standby.name]
+        cluster.until(lambda: {name: row["state"] for name, row in rows().items()} == {
+            cluster.primary.name: "unscheduled", cluster.standby.name: "failed"}, "both reports")
+        row = rows()[cluster.standby.name]
         assert (row["reason"], row["bytes"], row["directory"]) == ("no room", 99, "/mnt/nas")

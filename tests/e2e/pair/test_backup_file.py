@@ -20,10 +20,10 @@ from support.wait import wait_until
 @pytest.fixture
 def saved(daemon, tmp_path):
     """A broker with a retained message, and its backup."""
-    one = daemon()
-    ctl_of(one).text("publish", "hall", "kept in the backup", "--retain", "--qos=1")
-    ctl_of(one).text("backup", "create", str(tmp_path / "backup.tar"), "--store-only")
-    return one, tmp_path / "backup.tar"
+    broker = daemon()
+    ctl_of(broker).text("publish", "hall", "kept in the backup", "--retain", "--qos=1")
+    ctl_of(broker).text("backup", "create", str(tmp_path / "backup.tar"), "--store-only")
+    return broker, tmp_path / "backup.tar"
 
 
 def test_tar_and_sha256sum_read_a_backup_and_no_copy_stays(saved, tmp_path):
@@ -97,12 +97,12 @@ def test_a_hostile_entry_is_refused(saved, tmp_path):
 
 
 def test_a_backup_of_many_rows_keeps_arbitrary_bytes(daemon, tmp_path):
-    one = daemon()
-    with one.connected() as client:
+    broker = daemon()
+    with broker.connected() as client:
         for number in range(12):
             payload = b'\n{"done":true}\n\r\n0\r\n\r\n' + random.Random(number).randbytes(60_000)
             client.publish(f"hall/{number}", payload, 1, 1, retain=True)
-    ctl = ctl_of(one)
+    ctl = ctl_of(broker)
     ctl.text("backup", "create", f"{tmp_path}/b.tar", "--store-only")
     restored = ctl.record("backup", "restore", f"{tmp_path}/b.tar", f"--data-dir={tmp_path}/new")
     assert restored["messages"] == 12

@@ -102,42 +102,44 @@ def test_the_scrub_finds_a_damaged_node_state(daemon):
 
 
 def test_the_scrub_runs_on_a_standby(pair):
-    one = pair(FAST_SCRUB)
-    leave_backlog(one)
-    one.await_sync()
-    flip_bit(one.standby, "store/records-*", 0.5)
-    one.until(lambda: one.standby.says("stored data are damaged"), "the standby to report damage")
-    assert not one.primary.says("stored data are damaged")
+    cluster = pair(FAST_SCRUB)
+    leave_backlog(cluster)
+    cluster.await_sync()
+    flip_bit(cluster.standby, "store/records-*", 0.5)
+    cluster.until(lambda: cluster.standby.says("stored data are damaged"),
+                  "the standby to report damage")
+    assert not cluster.primary.says("stored data are damaged")
 
 
 def test_a_standby_that_needs_a_damaged_record_gets_a_full_sync(pair):
-    one = pair()
-    one.await_sync()
-    one.standby.stop()
-    leave_backlog(one)
-    one.until(lambda: one.primary.ask("store info")["tables_at"] > COUNT, "the tables")
-    one.primary.restart()  # The records are no longer in memory.
-    one.until(one.primary.leads, "the primary to lead again")
-    flip_bit(one.primary, "store/records-*", 0.5)
-    one.standby.launch()
-    one.until(lambda: one.standby.says("a full sync from"), "a full sync")
-    one.until(lambda: one.primary.says("stored data are damaged"), "the primary to report damage")
-    one.until(lambda: (one.standby.ask("status") or {}).get("persistent_sessions") == 1,
-              "the session to reach the standby")
+    cluster = pair()
+    cluster.await_sync()
+    cluster.standby.stop()
+    leave_backlog(cluster)
+    cluster.until(lambda: cluster.primary.ask("store info")["tables_at"] > COUNT, "the tables")
+    cluster.primary.restart()  # The records are no longer in memory.
+    cluster.until(cluster.primary.leads, "the primary to lead again")
+    flip_bit(cluster.primary, "store/records-*", 0.5)
+    cluster.standby.launch()
+    cluster.until(lambda: cluster.standby.says("a full sync from"), "a full sync")
+    cluster.until(lambda: cluster.primary.says("stored data are damaged"),
+                  "the primary to report damage")
+    cluster.until(lambda: (cluster.standby.ask("status") or {}).get("persistent_sessions") == 1,
+                  "the session to reach the standby")
 
 
 def test_the_records_before_and_after_the_damage_are_kept_when_the_peer_is_forced(pair):
-    one = pair()
-    one.await_sync()
-    damaged, forced = one.primary, one.standby
+    cluster = pair()
+    cluster.await_sync()
+    damaged, forced = cluster.primary, cluster.standby
     forced.stop()
     leave_backlog(damaged)
     damaged.kill()
     flip_bit(damaged, "store/records-*", 0.3)
     damaged.launch()
     forced.launch()
-    one.until(lambda: ctl_of(forced).run("promote", "--force").returncode == 0, "the promotion")
-    one.until(lambda: damaged.says("a full sync has completed"), "a full sync")
+    cluster.until(lambda: ctl_of(forced).run("promote", "--force").returncode == 0, "the promotion")
+    cluster.until(lambda: damaged.says("a full sync has completed"), "a full sync")
     files = (damaged.directory / "data").glob("diverged/diverged-*")
     kept = b"".join(path.read_bytes() for path in files if not path.suffix)
     assert sum(payload(number) in kept for number in range(COUNT)) == COUNT - 1

@@ -80,8 +80,8 @@ class Monitor(Station):
 
     def errors(self, devices):
         """Returns the wrong beliefs about `devices`."""
-        return {one.name: self.beliefs.get(one.topic) for one in devices
-                if self.beliefs.get(one.topic) != (ONLINE if one.is_running else OFFLINE)}
+        return {device.name: self.beliefs.get(device.topic) for device in devices
+                if self.beliefs.get(device.topic) != (ONLINE if device.is_running else OFFLINE)}
 
 
 @pytest.mark.scaled
@@ -95,18 +95,18 @@ def test_no_living_device_ends_as_offline_and_no_dead_one_as_online(pair, daemon
     devices = [Device(number, *next(variants)) for number in range(DEVICES)]
 
     def having(*fates):
-        return [one for one in devices if one.fate in fates]
+        return [device for device in devices if device.fate in fates]
 
     def kill(fate):
         for one in having(fate):
             one.die()
 
     def await_announcements():
-        plant.until(lambda: all(one.is_announced for one in devices if one.is_running),
+        plant.until(lambda: all(device.is_announced for device in devices if device.is_running),
                     "all running devices to be online", timeout_s=2 * TIMEOUT_S)
 
     def await_wills():
-        plant.await_wills(sum(one.is_running for one in devices), grace_s)
+        plant.await_wills(sum(device.is_running for device in devices), grace_s)
 
     with Plant(kind, pair, daemon, f"--mqtt.will_grace_s={grace_s}") as plant:
         live = plant.add(Monitor("live"))
@@ -137,7 +137,7 @@ def test_no_living_device_ends_as_offline_and_no_dead_one_as_online(pair, daemon
         live.catch_up()
         assert not live.errors(devices)
         newcomer = plant.add(Monitor("newcomer"))
-        retaining = [one for one in devices if one.retains]
+        retaining = [device for device in devices if device.retains]
         plant.until(lambda: len(newcomer.beliefs) >= len(retaining), "the retained messages")
         newcomer.catch_up()
         assert not newcomer.errors(retaining)

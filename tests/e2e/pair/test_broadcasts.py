@@ -22,10 +22,10 @@ SESSIONS, BROADCASTS, FAILOVERS = scaled((5_000, 20, 2), (50_000, 200, 10))
 
 
 def start_fleet(pair, *options, **how):
-    one = pair(*options, mode="flushed", **how)
-    import_sessions(one.primary, SESSIONS, qos=2)
-    one.await_equal()
-    return one
+    cluster = pair(*options, mode="flushed", **how)
+    import_sessions(cluster.primary, SESSIONS, qos=2)
+    cluster.await_equal()
+    return cluster
 
 
 def sender_of(one):
@@ -52,84 +52,86 @@ def expect_each_message_once_in_order(one):
 
 
 def test_broadcasts_cause_no_failover(pair):
-    one = start_fleet(pair, policy="heartbeat", timing=as_shipped)
-    term = one.primary.status()["term"]
-    with sender_of(one) as sender:
+    cluster = start_fleet(pair, policy="heartbeat", timing=as_shipped)
+    term = cluster.primary.status()["term"]
+    with sender_of(cluster) as sender:
         for number in range(BROADCASTS):
             assert sender.publish(TOPIC, b"%d" % number, qos=2).reason == 0
-    assert one.primary.leads() and one.primary.status()["term"] == term, one.text()
-    expect_each_message_once_in_order(one)
+    assert cluster.primary.leads() and cluster.primary.status()["term"] == term, cluster.text()
+    expect_each_message_once_in_order(cluster)
 
 
 def test_a_failover_during_a_broadcast_loses_and_doubles_nothing(pair):
     """Each kill comes at a random moment between the PUBLISH and its PUBREC."""
-    one, generator = start_fleet(pair, policy="heartbeat", timing=as_shipped), random.Random(seed())
+    cluster, generator = start_fleet(pair, policy="heartbeat",
+                                     timing=as_shipped), random.Random(seed())
     interrupted = generator.sample(range(1, BROADCASTS), FAILOVERS)
-    sender, took_s = sender_of(one), 0
+    sender, took_s = sender_of(cluster), 0
     for number in range(BROADCASTS):
         if number in interrupted:
-            one.await_sync()
+            cluster.await_sync()
             sender.send(wire.publish(TOPIC, b"%d" % number, qos=2))
             time.sleep(generator.uniform(0, took_s))
-            one.kill()
+            cluster.kill()
             sender.drop()
-            one.launch()
-            sender = sender_of(one)
+            cluster.launch()
+            sender = sender_of(cluster)
         began = time.monotonic()
         assert sender.publish(TOPIC, b"%d" % number, qos=2, dup=number in interrupted).reason == 0
         took_s = time.monotonic() - began
     sender.drop()
-    one.await_equal()
-    expect_each_message_once_in_order(one)
+    cluster.await_equal()
+    expect_each_message_once_in_order(cluster)
 
 
 def test_pipelined_broadcasts_are_committed_one_by_one(pair):
     """A single record for all of them would keep every other client waiting."""
-    one = start_fleet(pair)
-    with one.connected() as sender:
-        before = one.primary.status()["lsn"]
+    cluster = start_fleet(pair)
+    with cluster.connected() as sender:
+        before = cluster.primary.status()["lsn"]
         sender.send(b"".join(wire.publish(TOPIC, b"x", 1, number + 1) for number in range(10)))
         for number in range(10):
             sender.expect(wire.PUBACK, packet_id=number + 1)
-    assert one.primary.status()["lsn"] >= before + 10
+    assert cluster.primary.status()["lsn"] >= before + 10
 
 
 def test_status_does_not_wait_for_the_end_of_a_broadcast(pair):
-    one, sessions = pair(mode="flushed"), 50_000  # A broadcast to them takes several time slices.
-    import_sessions(one.primary, sessions, qos=1)
+    # A broadcast to them takes several time slices.
+    cluster, sessions = pair(mode="flushed"), 50_000
+    import_sessions(cluster.primary, sessions, qos=1)
 
     def sees_half_a_broadcast():
-        before = queued = one.primary.status()["queued"]
+        before = queued = cluster.primary.status()["queued"]
         sender.send(wire.publish(TOPIC, b"x", qos=1))
         deadline = time.monotonic() + TIMEOUT_S
         while queued == before and time.monotonic() < deadline:
-            queued = one.primary.status()["queued"]
+            queued = cluster.primary.status()["queued"]
         sender.expect(wire.PUBACK)
         return queued % sessions != 0
 
-    with one.connected() as sender:
+    with cluster.connected() as sender:
         assert any(sees_half_a_broadcast() for _ in range(200))
 
 
 def test_switchovers_during_broadcasts_lose_and_double_nothing(pair):
-    one, generator = start_fleet(pair), random.Random(seed())
+    cluster, generator = start_fleet(pair), random.Random(seed())
     interrupted = generator.sample(range(BROADCASTS), FAILOVERS)
-    sender = sender_of(one)
+    sender = sender_of(cluster)
     for number in range(BROADCASTS):
         if number in interrupted:
-            one.await_sync()
+            cluster.await_sync()
             sender.send(wire.publish(TOPIC, b"%d" % number, qos=2))
-            one.switch_over(one.primary)
+            cluster.switch_over(cluster.primary)
             sender.drop()
-            sender = sender_of(one)
+            sender = sender_of(cluster)
         assert sender.publish(TOPIC, b"%d" % number, qos=2, dup=number in interrupted).reason == 0
     sender.drop()
-    one.await_equal()
-    expect_each_message_once_in_order(one)
+    cluster.await_equal()
+    expect_each_message_once_in_order(cluster)
 
 
 def test_an_operator_learns_that_a_full_queue_has_refused_a_broadcast(pair):
-    one = start_fleet(pair, "--limits.max_queued_messages=1", "--queue_full=reject")
+    cluster = start_fleet(pair, "--limits.max_queued_messages=1", "--queue_full=reject")
     words = ("publish", TOPIC, "x", "--qos=1")
-    assert "matching subscribers" in ctl_of(one.primary).text(*words)
-    assert "nothing was published" in ctl_of(one.primary).refused(*words)
+    assert "matching subscribers" in ctl_of(cluster.primary).text(*words)
+    assert "nothing was published" in ctl_of(cluster.primary).refused(*words)

@@ -70,14 +70,14 @@ def test_a_clock_that_is_set_right_lets_nothing_expire(daemon, library, ahead_s)
 
 
 def test_a_standby_goes_by_the_time_of_its_primary(pair, library):
-    one = pair(policy="heartbeat")
-    one.await_sync()
-    leave_a_message(one)
-    restart_ahead(one.standby, library, DAY_S)
-    one.standby.await_text("from the primary's, which it follows from now on")
-    one.await_sync()
-    one.primary.kill()
-    fetch_it(one.await_takeover())
+    cluster = pair(policy="heartbeat")
+    cluster.await_sync()
+    leave_a_message(cluster)
+    restart_ahead(cluster.standby, library, DAY_S)
+    cluster.standby.await_text("from the primary's, which it follows from now on")
+    cluster.await_sync()
+    cluster.primary.kill()
+    fetch_it(cluster.await_takeover())
 
 
 @pytest.mark.once

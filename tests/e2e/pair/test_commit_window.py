@@ -25,28 +25,28 @@ def publish(client, topic, qos=1):
 
 
 def test_messages_of_many_devices_share_a_sync_and_survive_a_crash(daemon):
-    one = daemon(ANY_PORT, "--store.commit_window_ms=200")
-    devices = [one.connected() for _ in range(100)]
+    broker = daemon(ANY_PORT, "--store.commit_window_ms=200")
+    devices = [broker.connected() for _ in range(100)]
     # A client that publishes right after its CONNACK counts as one that waits for each answer.
-    connected_at = uptime_s(one)
-    wait_until(lambda: uptime_s(one) > connected_at + 0.5, "a pause of the devices")
-    before = syncs(one)
+    connected_at = uptime_s(broker)
+    wait_until(lambda: uptime_s(broker) > connected_at + 0.5, "a pause of the devices")
+    before = syncs(broker)
     for n, device in enumerate(devices):
         publish(device, f"plant/{n}")
-        metrics(one)  # The next message comes in a batch of its own.
+        metrics(broker)  # The next message comes in a batch of its own.
     for device in devices:
         device.expect(wire.PUBACK)
-    assert syncs(one) - before < 50
-    one.kill()
-    one.start()
-    assert one.ask("status")["retained"]["count"] == len(devices)
+    assert syncs(broker) - before < 50
+    broker.kill()
+    broker.start()
+    assert broker.ask("status")["retained"]["count"] == len(devices)
 
 
 def test_a_primary_sleeps_through_the_windows_of_a_steady_load_and_loses_nothing(pair):
-    one = pair(mode="flushed", policy="heartbeat", timing=as_shipped)
-    term = one.primary.status()["term"]
-    devices = [one.connected() for _ in range(400)]
-    core_waits_in = pathlib.Path(f"/proc/{one.primary.process.pid}/wchan")
+    cluster = pair(mode="flushed", policy="heartbeat", timing=as_shipped)
+    term = cluster.primary.status()["term"]
+    devices = [cluster.connected() for _ in range(400)]
+    core_waits_in = pathlib.Path(f"/proc/{cluster.primary.process.pid}/wchan")
     sent = 0
 
     def sleeps_during_a_round():
@@ -63,9 +63,9 @@ def test_a_primary_sleeps_through_the_windows_of_a_steady_load_and_loses_nothing
 
     for _ in range(3):
         wait_until(sleeps_during_a_round, "the core thread to sleep")
-    assert one.primary.status()["term"] == term
-    survivor = one.standby
-    one.primary.kill()
+    assert cluster.primary.status()["term"] == term
+    survivor = cluster.standby
+    cluster.primary.kill()
     wait_until(survivor.leads, "the takeover")
     assert survivor.status()["retained"]["count"] == sent
 
@@ -78,11 +78,11 @@ def test_a_publisher_that_waits_for_each_puback_does_not_wait_for_the_window(dae
 
 
 def test_retained_qos_0_is_synced_about_once_a_second(daemon):
-    one = daemon(ANY_PORT)
-    with one.connected() as client:
-        before, first = syncs(one), one.ask("status")["lsn"]
+    broker = daemon(ANY_PORT)
+    with broker.connected() as client:
+        before, first = syncs(broker), broker.ask("status")["lsn"]
         for n in range(50):
             publish(client, f"home/{n}", qos=0)
-            wait_until(lambda: one.ask("status")["lsn"] > first + n, "its record")
-        assert syncs(one) - before < 25
-        wait_until(lambda: syncs(one) > before, "a sync")
+            wait_until(lambda: broker.ask("status")["lsn"] > first + n, "its record")
+        assert syncs(broker) - before < 25
+        wait_until(lambda: syncs(broker) > before, "a sync")

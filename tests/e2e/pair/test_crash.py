@@ -16,9 +16,9 @@ from support.wait import TIMEOUT_S
 SERVED_EVERY = 10  # Each tenth start may go on until it serves again.
 
 
-def moment(dice):
+def moment(rng):
     """Seconds after the start: into the recovery, into the return of the clients, into traffic."""
-    return dice.uniform(*dice.choice(((0, 0.05), (0.05, 0.4), (0.4, 4), (0.4, 4), (0.4, 4))))
+    return rng.uniform(*rng.choice(((0, 0.05), (0.05, 0.4), (0.4, 4), (0.4, 4), (0.4, 4))))
 
 
 async def kill_at_random(load, kills, seconds):
@@ -26,14 +26,14 @@ async def kill_at_random(load, kills, seconds):
     while load.kills < kills or load.age_s() < seconds:
         if load.kills % SERVED_EVERY == 0:
             await load.serving()
-        await asyncio.sleep(moment(load.dice))
+        await asyncio.sleep(moment(load.rng))
         must_be_busy = load.busy_kills < (load.kills + 2) // 3  # With this kill and the last one.
         if must_be_busy:
             await load.serving()
-        if load.dice.random() < 0.7 or must_be_busy:
+        if load.rng.random() < 0.7 or must_be_busy:
             await busy_moment(load)
         load.kill()
-        await asyncio.sleep(load.dice.choice((0, 0, 0.3)) * load.dice.random())
+        await asyncio.sleep(load.rng.choice((0, 0, 0.3)) * load.rng.random())
         load.launch()
 
 
@@ -42,8 +42,8 @@ async def kill_at_random(load, kills, seconds):
 def test_nothing_acknowledged_is_lost_in_a_series_of_crashes(daemon):
     kills, seconds = scaled((10, 20), (50, 120))
     # So little memory and log that crashes also meet rounds of the tables, trims, and reading back.
-    one = daemon("--store.log_keep_bytes=1M", "--memory.message_cache_bytes=1M")
-    load = run_load(one, lambda load: kill_at_random(load, kills, seconds))
+    broker = daemon("--store.log_keep_bytes=1M", "--memory.message_cache_bytes=1M")
+    load = run_load(broker, lambda load: kill_at_random(load, kills, seconds))
     assert load.kills >= kills
     assert load.busy_kills >= load.kills // 3, "most kills came before anybody was served"
 
@@ -68,9 +68,9 @@ def test_a_crash_during_recovery_loses_nothing(daemon):
 
     async def harm(load):
         load.parked = True
-        for one in load.subscribers:
-            if one.name.startswith("wanderer"):
-                one.leave(politely=False)
+        for subscriber in load.subscribers:
+            if subscriber.name.startswith("wanderer"):
+                subscriber.leave(politely=False)
         await load.until(lambda: load.ledger.acknowledged >= stored, "a large store")
         delays_ms = (0, 2, 5, 10, 15, 20, 25, 30, 35, 40, 45, 50, 100, 200)
         for delay_ms in sorted(delays_ms * scaled(1, 2)):
@@ -99,7 +99,7 @@ def test_a_crash_during_a_backup_loses_nothing(daemon, tmp_path):
         for _ in range(scaled(3, 8)):
             await load.serving()
             process = back_up(load)
-            await asyncio.sleep(load.dice.uniform(0, 0.2))
+            await asyncio.sleep(load.rng.uniform(0, 0.2))
             load.kill()
             await asyncio.to_thread(process.wait, TIMEOUT_S)
             load.launch()

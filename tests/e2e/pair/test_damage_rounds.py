@@ -30,13 +30,13 @@ def damage_log(node):
 
 def with_backlog(pair, *options, policy="heartbeat"):
     """Returns a pair, and a queue with its flow. Both nodes have most of it in table files."""
-    one = pair(*SMALL, *options, policy=policy)
-    one.await_sync()
-    queue, flow = fill(one, "bulk", 3000, 1000)
-    one.until(lambda: all(node.ask("store info")["first_lsn"] > 1 for node in one.nodes),
-              "the tables to be on the disk")
-    one.await_equal()
-    return one, queue, flow
+    cluster = pair(*SMALL, *options, policy=policy)
+    cluster.await_sync()
+    queue, flow = fill(cluster, "bulk", 3000, 1000)
+    cluster.until(lambda: all(node.ask("store info")["first_lsn"] > 1 for node in cluster.nodes),
+                  "the tables to be on the disk")
+    cluster.await_equal()
+    return cluster, queue, flow
 
 
 def await_health(one):
@@ -74,40 +74,41 @@ def waits(node):
 
 @pytest.mark.parametrize("stop", [kill_both, publish_alone])
 def test_the_sound_node_leads_and_refills_a_former_primary_that_was_repaired(pair, stop):
-    one, queue, flow = with_backlog(pair, policy="manual")
-    a, b = one.nodes
-    stop(one)
+    cluster, queue, flow = with_backlog(pair, policy="manual")
+    a, b = cluster.nodes
+    stop(cluster)
     damage_tables(a)
     a.options += ("--repair",)
     a.launch()
-    one.until(lambda: "are damaged" in waits(a), "a to say why it waits")
+    cluster.until(lambda: "are damaged" in waits(a), "a to say why it waits")
     assert a.status()["replication"]["resync"] == "waiting"
-    one.until(lambda: "Has damaged data" in a.ctl("problems").stdout, "the problem")
+    cluster.until(lambda: "Has damaged data" in a.ctl("problems").stdout, "the problem")
     assert a.ctl("promote").returncode == 1
     b.launch()
-    assert one.find_primary() is b
-    await_health(one)
+    assert cluster.find_primary() is b
+    await_health(cluster)
     assert retained(b) == (["alone"] if stop is publish_alone else [])
-    queue.expect_all(one, flow)
+    queue.expect_all(cluster, flow)
     assert [path.name for path in a.data("quarantine").iterdir()] == ["refilled"]
     assert not rows(a, "diverged", "list")
 
 
 @pytest.mark.parametrize("forced", ["a", "b"])
 def test_if_both_are_damaged_the_one_that_is_not_forced_keeps_what_it_had(pair, forced):
-    one, _, _ = with_backlog(pair)
-    publish_alone(one)
-    for node in one.nodes:
+    cluster, _, _ = with_backlog(pair)
+    publish_alone(cluster)
+    for node in cluster.nodes:
         damage_tables(node)
         node.launch()
-    one.until(lambda: all("are damaged" in waits(node) for node in one.nodes), "both to wait")
-    one.promote(one.nodes["ab".index(forced)], "--force")
-    await_health(one)
-    assert one.primary.name == forced
-    assert retained(one.primary) == (["alone"] if forced == "a" else [])
-    assert any(row["messages"] for row in rows(one.standby, "diverged", "list"))
-    one.until(lambda: "Is primary without the data" in one.primary.ctl("problems").stdout,
-              "the problem")
+    cluster.until(lambda: all("are damaged" in waits(node) for node in cluster.nodes),
+                  "both to wait")
+    cluster.promote(cluster.nodes["ab".index(forced)], "--force")
+    await_health(cluster)
+    assert cluster.primary.name == forced
+    assert retained(cluster.primary) == (["alone"] if forced == "a" else [])
+    assert any(row["messages"] for row in rows(cluster.standby, "diverged", "list"))
+    cluster.until(lambda: "Is primary without the data" in cluster.primary.ctl("problems").stdout,
+                  "the problem")
 
 
 def test_neither_leads_if_the_only_copy_of_a_message_is_unreadable(pair):
@@ -145,7 +146,7 @@ def test_a_damaged_store_that_cannot_be_kept_is_reported_and_kept_later(pair):
     assert a.says(REFILLED) == 1 and list(a.data("quarantine").glob("[0-9]*/store"))
 
 
-def damage_block(node, luck, running):
+def damage_block(node, rng, running):
     """Damages a random block of a random file, but not the zeros at the end of the log."""
     files = sorted(node.data("store").iterdir())
     if running:  # The other files are read only at a start, or rewritten by a running node.
@@ -154,8 +155,8 @@ def damage_block(node, luck, running):
         files = [path for path in files if not path.name.startswith("LOG")]
         files.append(node.data("node.state"))
     with contextlib.suppress(FileNotFoundError):  # A running node deletes files.
-        path = luck.choice([path for path in files if path.stat().st_size > 0])
-        offset = luck.randrange(len(path.read_bytes().rstrip(b"\0")) + 1) // BLOCK * BLOCK
+        path = rng.choice([path for path in files if path.stat().st_size > 0])
+        offset = rng.randrange(len(path.read_bytes().rstrip(b"\0")) + 1) // BLOCK * BLOCK
         print(f"{node.name}, {'running' if running else 'stopped'}: {path.name} at {offset}")
         overwrite(path, offset, BLOCK)
 
@@ -176,29 +177,29 @@ def await_scrub(one, node, is_refilled):
 @pytest.mark.scaled
 @pytest.mark.on_disk
 def test_rounds_of_damage_on_one_node_lose_nothing(pair):
-    luck = random.Random(seed())
-    one, queue, flow = with_backlog(pair, SCRUB)
+    rng = random.Random(seed())
+    cluster, queue, flow = with_backlog(pair, SCRUB)
     rounds, detected = scaled(4, 200), 0
     for number in range(rounds):
-        node = luck.choice(one.nodes)
+        node = rng.choice(cluster.nodes)
         refills = node.says(REFILLED)
         running = number % 2 == 1
         if not running:
-            luck.choice([node.kill, node.stop])()
-        damage_block(node, luck, running)
+            rng.choice([node.kill, node.stop])()
+        damage_block(node, rng, running)
         if not running:
             node.launch()
-        await_scrub(one, node, lambda: node.says(REFILLED) > refills)
-        await_health(one)
+        await_scrub(cluster, node, lambda: node.says(REFILLED) > refills)
+        await_health(cluster)
         detected += node.says(REFILLED) > refills
-        with one.connected() as client:
+        with cluster.connected() as client:
             client.publish(f"round/{number}", b"kept", 1, retain=True)
         # A primary admits a standby that keeps leaving later each time. A new one starts afresh.
         if number % 2 == 1:
-            one.switch_over(one.primary)
-            await_health(one)
+            cluster.switch_over(cluster.primary)
+            await_health(cluster)
     print(f"damage was detected in {detected} of {rounds} rounds")
     assert detected >= scaled(1, 100)
-    assert len(rows(one.primary, "retained", "list", "round/#")) == rounds
-    queue.expect_all(one, flow)
-    await_health(one)
+    assert len(rows(cluster.primary, "retained", "list", "round/#")) == rounds
+    queue.expect_all(cluster, flow)
+    await_health(cluster)

@@ -59,11 +59,11 @@ def refuses_a_new_session(one, version):
 
 @rule("a full disk refuses what is new, loses nothing, and serves again when there is room", NEW)
 def test_full_and_back(small_disk, version, symptoms):
-    one = small_disk(260 * MEGABYTE)
-    with one.connected(version, **AWAY) as away:
+    broker = small_disk(260 * MEGABYTE)
+    with broker.connected(version, **AWAY) as away:
         away.subscribe(("t", 1))
         away.disconnect()
-    with one.connected(version) as sender:
+    with broker.connected(version) as sender:
         count = 0
         while True:
             puback = sender.publish("t", b"%08d" % count + PAYLOAD, 1, 1 + count % 1000)
@@ -73,46 +73,48 @@ def test_full_and_back(small_disk, version, symptoms):
             count += 1
         assert count > 1_000
         # The store may free its log at any moment. This file alone keeps the disk low.
-        filler = take_room(one, 61 * MEGABYTE)
-        wait_until(lambda: refuses_a_new_session(one, version), "the disk to be low", one.text)
-        symptoms.expect(one, [(39, "disk full", PROBLEMS,
-                               "Its disk is nearly full, so no new messages are stored. Free")])
+        filler = take_room(broker, 61 * MEGABYTE)
+        wait_until(lambda: refuses_a_new_session(broker, version), "the disk to be low",
+                   broker.text)
+        symptoms.expect(broker, [(39, "disk full", PROBLEMS,
+                                  "Its disk is nearly full, so no new messages are stored. Free")])
         # A message that needs no room is still accepted.
         assert sender.publish("nobody/listens", b"", 1, 1).reason != QUOTA_EXCEEDED
     filler.unlink()
-    with one.connected(version, **AWAY) as away:
+    with broker.connected(version, **AWAY) as away:
         assert [int(away.take().payload[:8]) for _ in range(count)] == list(range(count))
-        with one.connected(version) as sender:
+        with broker.connected(version) as sender:
             wait_until(lambda: sender.publish("t", b"again", 1, 1).reason != QUOTA_EXCEEDED,
-                       "space on the disk", lambda: one.ask("store info"))
+                       "space on the disk", lambda: broker.ask("store info"))
         away.take("again")
-    one.await_text("has enough space again")
+    broker.await_text("has enough space again")
 
 
 def test_what_comes_over_a_bridge_waits_at_the_other_site(small_disk, daemon, tmp_path):
     """Row 12 of docs/reference/bridges.md. What waits for that site still goes out: this makes room."""
     there = daemon()
-    one = small_disk(420 * MEGABYTE, "--bridge.file="
-                     f"{write_bridge(tmp_path / 'b.conf', there.port, 'in/# in 2', 'out/# out 2')}")
-    await_connected(one)
-    with one.connected(**AWAY) as away, there.connected(**AWAY) as reader:
+    broker = small_disk(
+        420 * MEGABYTE, "--bridge.file="
+        f"{write_bridge(tmp_path / 'b.conf', there.port, 'in/# in 2', 'out/# out 2')}")
+    await_connected(broker)
+    with broker.connected(**AWAY) as away, there.connected(**AWAY) as reader:
         away.subscribe(("in/#", 2))
         reader.subscribe(("out/#", 2))
-    pause(one)
-    with one.connected() as here, there.connected() as sender:
+    pause(broker)
+    with broker.connected() as here, there.connected() as sender:
         for n in range(OUTGOING):
             here.publish("out/a", str(n), 1, 1 + n)
-        filler = take_room(one, 330 * MEGABYTE)
-        one.await_text("store.low_bytes")
+        filler = take_room(broker, 330 * MEGABYTE)
+        broker.await_text("store.low_bytes")
         for n in range(100):
             sender.publish("in/a", str(n), 1 + n % 2, 1 + n)
-    act(one, "resume")
+    act(broker, "resume")
     with there.connected(**AWAY) as reader:
         for n in range(OUTGOING):
             reader.take(str(n))
-    wait_until(lambda: "no room" in show(one).get("last_error", ""), "the refusal", one.text)
+    wait_until(lambda: "no room" in show(broker).get("last_error", ""), "the refusal", broker.text)
     filler.unlink()
-    with one.connected(**AWAY) as away:
+    with broker.connected(**AWAY) as away:
         for n in range(100):
             away.take(str(n))
         away.expect_silence()

@@ -57,33 +57,33 @@ def switch_to(one, node):
 
 
 def test_a_former_primary_follows_a_forced_one_that_calls_it_first(pair, proxy):
-    one = pair(peer_ports=proxy.between)
-    a, b = one.nodes
-    one.await_equal()
+    cluster = pair(peer_ports=proxy.between)
+    a, b = cluster.nodes
+    cluster.await_equal()
     alone = a.says("continues alone")
     b.kill()
-    one.until(lambda: a.says("continues alone") > alone, "a to go on alone")
+    cluster.until(lambda: a.says("continues alone") > alone, "a to go on alone")
     a.kill()
     b.launch()
-    one.promote(b, "--force")
+    cluster.promote(b, "--force")
     b.await_port()
     with b.connected() as sender:
         sender.publish("own", b"own", 1, retain=True)
     term = b.status()["term"]
     proxy.may_dial["a"].clear()
     a.launch()
-    one.until(lambda: a.status()["failover"].get("waiting_for"),
-              "a to take the call of b, and to wait")
+    cluster.until(lambda: a.status()["failover"].get("waiting_for"),
+                  "a to take the call of b, and to wait")
     proxy.may_dial["a"].set()
-    one.await_equal()
+    cluster.await_equal()
     assert b.leads() and b.status()["term"] == term
     assert [row["topic"] for row in rows(b, "retained", "list")] == ["own"]
 
 
 def test_what_one_node_took_alone_is_shown_and_published_again(pair):
-    one = pair()
-    a, b = one.nodes
-    tail = diverge(one)
+    cluster = pair()
+    a, b = cluster.nodes
+    tail = diverge(cluster)
     name = tail["name"]
     assert (tail["messages"], "damage" in tail) == (7, False)
     assert tail["records"] == tail["last_lsn"] - tail["first_lsn"] + 1
@@ -103,7 +103,7 @@ def test_what_one_node_took_alone_is_shown_and_published_again(pair):
     assert "There is no 'diverged-9-9' here" in refused(b, "diverged", "replay", "diverged-9-9")
     assert rows(b, "diverged", "replay") == [
         {"published": 5, "no_subscriber": 0, "skipped": 1, "reasons": {"expired": 1}}]
-    await_problem(one, "")
+    await_problem(cluster, "")
     assert rows(a, "diverged", "replay", name)[-1]["published"] == 0
     with b.connected(client_id="reader", clean=False, props=KEEP) as reader:
         for payload in ("meanwhile", "alone 1", "alone 2", "alone 3"):
@@ -116,32 +116,32 @@ def test_what_one_node_took_alone_is_shown_and_published_again(pair):
     assert [row["state"] for row in tails(b)] == ["replayed"]
     assert ctl_of(b).record("diverged", "delete", name, "--force") == {"deleted": name}
     assert tails(a) == tails(b) == list(a.data("diverged").iterdir()) == []
-    one.await_equal()
+    cluster.await_equal()
 
 
 def test_the_problem_outlasts_restarts_and_a_switchover_until_it_is_dismissed(pair):
-    one = pair("--admin.http=127.0.0.1:0")
-    a, b = one.nodes
-    set_aside(one, publishing("t/1", "t/2"))
+    cluster = pair("--admin.http=127.0.0.1:0")
+    a, b = cluster.nodes
+    set_aside(cluster, publishing("t/1", "t/2"))
     finding = r"a: .*: 2 acknowledged messages, from \d{4}-.* to \d{4}-.*"
-    await_problem(one, finding)
-    assert [value(metrics(node), "tandemq_set_aside_messages") for node in one.nodes] == [2, 2]
+    await_problem(cluster, finding)
+    assert [value(metrics(node), "tandemq_set_aside_messages") for node in cluster.nodes] == [2, 2]
 
-    one.until(b.data("diverged/peer").exists, "b to note it")
+    cluster.until(b.data("diverged/peer").exists, "b to note it")
     a.kill()
     b.restart()
-    one.until(lambda: re.fullmatch(finding, b.problem("set_aside")), "the problem without a")
+    cluster.until(lambda: re.fullmatch(finding, b.problem("set_aside")), "the problem without a")
     assert "is not connected" in refused(b, "diverged", "dismiss")
     a.launch()
-    one.find_primary()
-    one.await_sync()
-    switch_to(one, a)
-    await_problem(one, finding)
+    cluster.find_primary()
+    cluster.await_sync()
+    switch_to(cluster, a)
+    await_problem(cluster, finding)
 
     assert ctl_of(b).record("diverged", "dismiss") == {"dismissed": 1}
-    await_problem(one, "")
-    assert [value(metrics(node), "tandemq_set_aside_messages") for node in one.nodes] == [0, 0]
-    expect_messages(one)
+    await_problem(cluster, "")
+    assert [value(metrics(node), "tandemq_set_aside_messages") for node in cluster.nodes] == [0, 0]
+    expect_messages(cluster)
     assert rows(a, "diverged", "replay", tails(a)[0]["name"])[-1]["published"] == 2
 
 
@@ -151,21 +151,21 @@ def test_both_nodes_send_an_alert_and_the_pair_is_whole_only_after_the_replay(pa
                 if (alert["event"], alert.get("kind")) == (event, kind)}
 
     with contextlib.closing(Webhook()) as hook:
-        one = pair(f"--alert.webhook={hook.url}", "--alert.delay_s=2", peer_ports=proxy.between)
-        a, b = one.nodes
-        one.await_sync()
+        cluster = pair(f"--alert.webhook={hook.url}", "--alert.delay_s=2", peer_ports=proxy.between)
+        a, b = cluster.nodes
+        cluster.await_sync()
         proxy.refuse()
-        one.until(lambda: not b.status()["peer"]["connected"], "the end of the link")
-        one.promote(b, "--force")
-        for node in one.nodes:
+        cluster.until(lambda: not b.status()["peer"]["connected"], "the end of the link")
+        cluster.promote(b, "--force")
+        for node in cluster.nodes:
             with node.connected() as sender:
                 sender.publish(node.name, b"alone", 1, retain=True)
         proxy.allow()
-        one.await_sync()
-        one.until(lambda: senders("problem", "set_aside") == {"a", "b"}, "both alerts")
+        cluster.await_sync()
+        cluster.until(lambda: senders("problem", "set_aside") == {"a", "b"}, "both alerts")
         assert senders("failover") == {"b"} and not senders("whole")
         assert rows(b, "diverged", "replay")[-1]["published"] == 1
-        one.until(lambda: senders("whole"), "the alert of the whole pair")
+        cluster.until(lambda: senders("whole"), "the alert of the whole pair")
 
 
 def test_a_replay_brings_only_what_was_pending_and_keeps_its_identity(pair):
@@ -187,12 +187,12 @@ def test_a_replay_brings_only_what_was_pending_and_keeps_its_identity(pair):
             sender.publish("old", b"", 1, retain=True)
         return in_flight.props["user_property"]
 
-    one = pair()
-    a, b = one.nodes
+    cluster = pair()
+    a, b = cluster.nodes
     with a.connected() as sender:
         sender.publish("old", b"old", 1, retain=True)
-    identity = set_aside(one, serve)
-    await_problem(one, ".*: 5 acknowledged messages and other changes, .*")
+    identity = set_aside(cluster, serve)
+    await_problem(cluster, ".*: 5 acknowledged messages and other changes, .*")
     with b.connected() as newcomer:
         newcomer.subscribe(("t/#", 1), ("spBv1.0/#", 1))
         assert rows(a, "diverged", "replay") == [
@@ -208,13 +208,13 @@ def test_a_replay_brings_only_what_was_pending_and_keeps_its_identity(pair):
         reader.expect_silence()
     assert sorted(row["topic"] for row in rows(b, "retained", "list")) == ["old", "own"]
     assert b.ask("retained get", topic="own")["payload"] == "own"
-    one.await_equal()
+    cluster.await_equal()
 
 
 def test_a_replay_that_ends_halfway_continues_there_after_a_crash(pair):
-    one = pair()
-    a, b = one.nodes
-    set_aside(one, publishing(*["t/x"] * 1_200))
+    cluster = pair()
+    a, b = cluster.nodes
+    set_aside(cluster, publishing(*["t/x"] * 1_200))
     file, = a.data("diverged").glob("*.replay")
     whole = file.read_bytes()
     file.write_bytes(whole[:-1])
@@ -222,47 +222,47 @@ def test_a_replay_that_ends_halfway_continues_there_after_a_crash(pair):
     a.kill()
     file.write_bytes(whole)
     a.launch()
-    one.await_sync()
-    await_problem(one, "a: .*")
+    cluster.await_sync()
+    await_problem(cluster, "a: .*")
     assert rows(a, "diverged", "replay")[-1]["published"] == 200
-    expect_messages(one, *map(str, range(1_200)))
+    expect_messages(cluster, *map(str, range(1_200)))
 
 
 def test_messages_that_the_log_no_longer_holds_are_replayed_too(pair):
     def fill(node):
         ctl_of(node).text("publish", "--qos=1", "t/x", "of the operator")
         publishing(*["t/x"] * 100, payload=padding)(node)
-        one.until(lambda: node.ask("store info")["first_lsn"] > 10, "the log to be trimmed")
+        cluster.until(lambda: node.ask("store info")["first_lsn"] > 10, "the log to be trimmed")
 
     padding = b"." * 100_000
-    one = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=1M")
-    with one.connected() as sender:
+    cluster = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=1M")
+    with cluster.connected() as sender:
         sender.publish("old", b"from before the split", 1, retain=True)
-    set_aside(one, fill)
-    await_problem(one, ".*: 101 acknowledged messages.*")
-    assert rows(one.primary, "diverged", "replay") == [
+    set_aside(cluster, fill)
+    await_problem(cluster, ".*: 101 acknowledged messages.*")
+    assert rows(cluster.primary, "diverged", "replay") == [
         {"published": 101, "no_subscriber": 0, "skipped": 0}]
-    expect_messages(one, "of the operator", *(b"%d" % index + padding for index in range(100)))
+    expect_messages(cluster, "of the operator", *(b"%d" % index + padding for index in range(100)))
 
 
 def test_only_the_listed_topics_are_replayed_automatically(pair):
-    one = pair("--diverged.auto_replay=t/reading/#")
-    a, b = one.nodes
-    set_aside(one, publishing("t/valve", "t/reading/1"))
+    cluster = pair("--diverged.auto_replay=t/reading/#")
+    a, b = cluster.nodes
+    set_aside(cluster, publishing("t/valve", "t/reading/1"))
     a.await_text('diverged.auto_replay: {"published":1,')
     assert [row["state"] for row in tails(a)] == ["open"]
     assert rows(b, "diverged", "replay")[-1]["published"] == 1
-    expect_messages(one, "1", "0")
+    expect_messages(cluster, "1", "0")
 
 
 def test_an_automatic_replay_of_everything_ends_the_problem(pair):
-    one = pair("--diverged.auto_replay=t/#")
-    a = one.nodes[0]
-    force_b(one, publishing("t/1"))
+    cluster = pair("--diverged.auto_replay=t/#")
+    a = cluster.nodes[0]
+    force_b(cluster, publishing("t/1"))
     a.launch()
     a.await_text('diverged.auto_replay: {"published":1,')
-    await_problem(one, "")
-    expect_messages(one, "0")
+    await_problem(cluster, "")
+    expect_messages(cluster, "0")
 
 
 def expect_harmless_tail(one, entries=1):
@@ -275,8 +275,8 @@ def expect_harmless_tail(one, entries=1):
 
 
 def test_a_tail_with_only_a_will_is_no_problem(pair):
-    one = pair()
-    device = one.connected(will=wire.Will("t/will", b"dead", 1))
+    cluster = pair()
+    device = cluster.connected(will=wire.Will("t/will", b"dead", 1))
 
     def lose_device(node):
         with node.connected() as watcher:
@@ -284,8 +284,8 @@ def test_a_tail_with_only_a_will_is_no_problem(pair):
             device.drop()
             watcher.take("dead")
 
-    force_b(one, lose_device)
-    expect_harmless_tail(one)
+    force_b(cluster, lose_device)
+    expect_harmless_tail(cluster)
 
 
 def fail_over_with_a_tail(one, proxy):
@@ -303,36 +303,36 @@ def fail_over_with_a_tail(one, proxy):
 
 
 def test_a_tail_that_was_never_acknowledged_is_no_problem(pair, proxy):
-    one = pair(peer_ports=proxy.between)
-    fail_over_with_a_tail(one, proxy)
-    expect_harmless_tail(one)
+    cluster = pair(peer_ports=proxy.between)
+    fail_over_with_a_tail(cluster, proxy)
+    expect_harmless_tail(cluster)
 
 
 def test_such_a_tail_is_no_problem_after_a_crash_during_the_full_sync(pair, proxy):
-    one = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=1M",
-               peer_ports=proxy.between)
-    a, b = one.nodes
+    cluster = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=1M",
+                   peer_ports=proxy.between)
+    a, b = cluster.nodes
     with a.connected(client_id="reader", clean=False, props=KEEP) as reader:
         reader.subscribe(("t/#", 1))
-    fail_over_with_a_tail(one, proxy)
+    fail_over_with_a_tail(cluster, proxy)
     b.await_port()
     publishing(*["t/x"] * 100, payload=b"." * 100_000)(b)
-    one.until(lambda: b.ask("store info")["first_lsn"] > 10, "the log to be trimmed")
+    cluster.until(lambda: b.ask("store info")["first_lsn"] > 10, "the log to be trimmed")
     proxy.to["a"].stall(after_bytes=1_000_000)
     a.launch()
     a.await_text("a full sync from b begins")
     a.kill()
     proxy.cut()
     proxy.to["a"].resume()
-    expect_harmless_tail(one, entries=2)
+    expect_harmless_tail(cluster, entries=2)
 
 
 def test_a_tail_is_named_without_its_directory_and_a_damaged_one_is_said_to_be(pair):
-    one = pair()
-    a, b = one.nodes
-    tail = diverge(one)
+    cluster = pair()
+    a, b = cluster.nodes
+    tail = diverge(cluster)
     for command in ("show", "replay", "delete"):
-        node = one.primary if command == "replay" else a
+        node = cluster.primary if command == "replay" else a
         assert "is not a name" in refused(node, "diverged", command, f"../diverged/{tail['name']}")
     # A file on its own, as version 1.0.0 wrote it, is replayed to the current subscribers.
     whole = (a.data("diverged") / tail["name"]).read_bytes()
@@ -344,7 +344,7 @@ def test_a_tail_is_named_without_its_directory_and_a_damaged_one_is_said_to_be(p
     assert listed["records"] == tail["records"] - 1
     done = b.ctl("diverged", "replay", tail["name"])
     assert done.returncode == 1 and "is damaged" in done.stderr
-    expect_messages(one, "alone 1", "alone 2", "alone 3", b"\xff\x00", "kept")
+    expect_messages(cluster, "alone 1", "alone 2", "alone 3", b"\xff\x00", "kept")
 
 
 def block_export(one):
@@ -360,18 +360,18 @@ def block_export(one):
 
 
 def test_a_tail_that_cannot_be_exported_is_reported_and_exported_later(pair):
-    one = pair()
-    a = one.nodes[0]
-    block_export(one)
+    cluster = pair()
+    a = cluster.nodes[0]
+    block_export(cluster)
     a.data("diverged").unlink()
-    one.await_equal()
+    cluster.await_equal()
     assert [tail["messages"] for tail in tails(a)] == [7]
 
 
 def test_a_node_that_cannot_export_its_tail_can_be_promoted_with_it(pair):
-    one = pair()
-    a, b = one.nodes
-    block_export(one)
+    cluster = pair()
+    a, b = cluster.nodes
+    block_export(cluster)
     b.kill()
-    one.promote(a, "--force")
+    cluster.promote(a, "--force")
     assert [row["topic"] for row in rows(a, "retained", "list")] == ["t/kept"]

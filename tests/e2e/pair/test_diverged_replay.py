@@ -22,9 +22,9 @@ def test_a_session_that_only_the_loser_had_is_restored_with_its_subscriptions(pa
             late.subscribe(("late/#", 1))
         publishing("late/1", "late/2")(node)
 
-    one = pair()
-    b = one.nodes[1]
-    set_aside(one, serve)
+    cluster = pair()
+    b = cluster.nodes[1]
+    set_aside(cluster, serve)
     assert rows(b, "diverged", "replay") == [
         {"published": 2, "no_subscriber": 0, "skipped": 0, "sessions": 1}]
     with b.connected() as sender:
@@ -32,7 +32,7 @@ def test_a_session_that_only_the_loser_had_is_restored_with_its_subscriptions(pa
     with b.connected(client_id="late", clean=False, props=KEEP) as late:
         for payload in ("0", "1", "new"):
             late.take(payload)
-    one.await_equal()
+    cluster.await_equal()
 
 
 def test_a_user_that_the_loser_had_deleted_is_a_problem_until_it_is_deleted_again(pair, tmp_path):
@@ -48,17 +48,18 @@ def test_a_user_that_the_loser_had_deleted_is_a_problem_until_it_is_deleted_agai
         ctl_of(node).text("config", "reload")
 
     def await_users(is_expected):
-        for node in one.nodes:
-            one.until(lambda: is_expected(node.problem("deleted_user")), f"users on {node.name}")
+        for node in cluster.nodes:
+            cluster.until(lambda: is_expected(node.problem("deleted_user")),
+                          f"users on {node.name}")
 
-    one = pair(own=files_of)
-    a, b = one.nodes
-    set_aside(one, configure)
+    cluster = pair(own=files_of)
+    a, b = cluster.nodes
+    set_aside(cluster, configure)
     await_users(lambda finding: finding.endswith("can therefore still log in: carl."))
     assert rows(b, "diverged", "replay")[-1]["differences"] == [
         "acl: 0 lines added, 1 removed", "  - 2: pattern readwrite spBv1.0/#",
         "passwd: removed carl"]
-    await_problem(one, "")
+    await_problem(cluster, "")
     assert lets_in(b, "carl", "x") and a.problem("deleted_user") and b.problem("deleted_user")
     ctl_of(b).text("passwd", "delete", "carl")
     await_users(lambda finding: not finding)
@@ -82,34 +83,34 @@ def test_a_replay_that_is_killed_halfway_gives_the_sink_each_row_once_and_no_wil
         publishing(*["late"] * MESSAGES, payload=PADDING)(node)
 
     def queued():
-        session = one.primary.ask("clients show", client="$sink/postgresql")
+        session = cluster.primary.ask("clients show", client="$sink/postgresql")
         return session["inflight"] + session["queued"]
 
-    one = pair(peer_ports=proxy.between)
-    a, b = one.nodes
+    cluster = pair(peer_ports=proxy.between)
+    a, b = cluster.nodes
     first = Sink(tmp_path / "first", a.port, postgres)
-    one.until(lambda: a.ask_rows("subscriptions list"), "the subscription of the sink")
+    cluster.until(lambda: a.ask_rows("subscriptions list"), "the subscription of the sink")
     first.stop()
-    set_aside(one, serve)
+    set_aside(cluster, serve)
     before = queued()
     # The primary stores the second page, but its record does not reach the standby.
     proxy.to["a"].stall(after_bytes=PAGE * len(PADDING) * 3 // 2)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         interrupted = pool.submit(a.ctl, "diverged", "replay")
-        one.until(lambda: queued() == before + 2 * PAGE, "the second page")
+        cluster.until(lambda: queued() == before + 2 * PAGE, "the second page")
         (a if victim == "standby" else b).kill()
         proxy.cut()
         proxy.to["a"].resume()
         assert interrupted.result().returncode != 0
-    a.launch() if victim == "standby" else one.launch()
-    one.await_sync()
-    await_problem(one, f"a: .*: {MESSAGES:,} acknowledged messages, .*")
+    a.launch() if victim == "standby" else cluster.launch()
+    cluster.await_sync()
+    await_problem(cluster, f"a: .*: {MESSAGES:,} acknowledged messages, .*")
     assert rows(b, "diverged", "replay")[-1]["published"] == MESSAGES - PAGE
-    await_problem(one, "")
+    await_problem(cluster, "")
     assert queued() == before + MESSAGES + (PAGE if victim == "standby" else 0)
 
-    second = Sink(tmp_path / "second", one.port, postgres)
-    one.until(lambda: queued() == 0, "the sink to acknowledge everything")
+    second = Sink(tmp_path / "second", cluster.port, postgres)
+    cluster.until(lambda: queued() == 0, "the sink to acknowledge everything")
     second.stop()
     assert postgres.sql("SELECT topic, count(*), count(DISTINCT payload) FROM mqtt "
                         "WHERE topic IN ('late', 't/will') GROUP BY topic") == [

@@ -57,58 +57,58 @@ def crash_later(one, seconds):
 
 @rule("a session that lasts is there after a crash, one that ends with its connection is not", ALL)
 def test_session(crashing, version):
-    one = crashing()
-    with (resume(one, version, "away", present=False) as away,
-          resume(one, version, "there", present=False),
-          one.connected(version, "short") as short):
+    broker = crashing()
+    with (resume(broker, version, "away", present=False) as away,
+          resume(broker, version, "there", present=False),
+          broker.connected(version, "short") as short):
         away.disconnect()
         short.subscribe("t")
-        one.restart()
-    resume(one, version, "away").drop()
-    resume(one, version, "there").drop()
-    resume(one, version, "short", present=False).drop()
+        broker.restart()
+    resume(broker, version, "away").drop()
+    resume(broker, version, "there").drop()
+    resume(broker, version, "short", present=False).drop()
 
 
 @rule("queued messages are there after a crash and after a stop, in order", ALL)
 @pytest.mark.parametrize("end", ["kill", "stop"])
 def test_queue(daemon, version, end):
-    one = daemon()
-    leave_subscribed(one, version, "away", "t")
-    with one.connected(version) as sender:
+    broker = daemon()
+    leave_subscribed(broker, version, "away", "t")
+    with broker.connected(version) as sender:
         for n in range(1, 20):
             sender.publish("t", str(n) + "x" * 1000 * n, 1 + n % 2, n)
-    getattr(one, end)()
-    one.start()
-    with resume(one, version, "away") as client:
+    getattr(broker, end)()
+    broker.start()
+    with resume(broker, version, "away") as client:
         for n in range(1, 20):
             client.take(str(n) + "x" * 1000 * n, qos=1 + n % 2, dup=False)
         client.expect_silence()
         client.disconnect()
-    settle(one)
-    one.restart()
-    with resume(one, version, "away") as client:
+    settle(broker)
+    broker.restart()
+    with resume(broker, version, "away") as client:
         client.expect_silence()
 
 
 @rule("a queued message keeps its properties in a crash", NEW)
 def test_properties(crashing, version):
-    one = crashing()
-    leave_subscribed(one, version, "away", "t")
+    broker = crashing()
+    leave_subscribed(broker, version, "away", "t")
     said = {"content_type": "text/plain", "response_topic": "answers", "payload_format": 1,
             "correlation_data": b"\x00\xff", "user_property": [("b", "1"), ("a", "2"), ("b", "")]}
-    with one.connected() as sender:
+    with broker.connected() as sender:
         sender.publish("t", b"x", 1, props=said)
-    one.restart()
-    with resume(one, version, "away") as client:
+    broker.restart()
+    with resume(broker, version, "away") as client:
         client.take("x", props=said)
 
 
 @rule("[MQTT-4.4.0-1, MQTT311-4.4.0-1] what was in flight comes again after a crash, with DUP and "
       "its packet id", ALL)
 def test_in_flight(crashing, version):
-    one = crashing()
-    with (resume(one, version, "client", present=False) as client,
-          one.connected(version) as sender):
+    broker = crashing()
+    with (resume(broker, version, "client", present=False) as client,
+          broker.connected(version) as sender):
         client.subscribe(("t", 2))
         for n, qos in ((1, 1), (2, 1), (3, 2), (4, 1)):
             sender.publish("t", str(n), qos, n)
@@ -117,8 +117,8 @@ def test_in_flight(crashing, version):
         client.send(wire.ack(wire.PUBACK, ids[2]))
         client.ping()
         sender.publish("t", b"5", 1, 5)  # Its record is behind the one of the PUBACK.
-        one.restart()
-    with resume(one, version, "client") as client:
+        broker.restart()
+    with resume(broker, version, "client") as client:
         for n in (1, 3, 4):
             client.expect(wire.PUBLISH, payload=str(n), dup=True, packet_id=ids[n])
         last = client.expect(wire.PUBLISH, payload="5").packet_id
@@ -128,51 +128,51 @@ def test_in_flight(crashing, version):
 @rule("[MQTT-4.3.3-2, MQTT311-4.3.3-1] a QoS 2 delivery goes on after a crash where it stopped",
       ALL)
 def test_outbound_qos2(crashing, version):
-    one = crashing()
-    with (resume(one, version, "client", present=False) as client,
-          one.connected(version) as sender):
+    broker = crashing()
+    with (resume(broker, version, "client", present=False) as client,
+          broker.connected(version) as sender):
         client.subscribe(("t", 2))
         sender.publish("t", b"x", 2)
         number = client.expect(wire.PUBLISH, payload="x", qos=2, dup=False).packet_id
-        one.restart()
-    with resume(one, version, "client") as client:
+        broker.restart()
+    with resume(broker, version, "client") as client:
         client.expect(wire.PUBLISH, payload="x", qos=2, dup=True, packet_id=number)
         client.send(wire.ack(wire.PUBREC, number))
         client.expect(wire.PUBREL, packet_id=number)
-        one.restart()
-    with resume(one, version, "client") as client:
+        broker.restart()
+    with resume(broker, version, "client") as client:
         client.expect(wire.PUBREL, packet_id=number)
         client.send(wire.ack(wire.PUBCOMP, number))
         client.ping()
-        settle(one)
-        one.restart()
-    with resume(one, version, "client") as client:
+        settle(broker)
+        broker.restart()
+    with resume(broker, version, "client") as client:
         client.expect_silence()
 
 
 @rule("[MQTT-4.3.3-10, MQTT311-4.3.3-2] a QoS 2 publication that a crash interrupts is delivered "
       "once", ALL)
 def test_inbound_qos2(crashing, version):
-    one = crashing()
-    leave_subscribed(one, version, "receiver", "t")
+    broker = crashing()
+    leave_subscribed(broker, version, "receiver", "t")
 
     def publish(sender, payload, dup):
         sender.send(wire.publish("t", payload, 2, 5, dup=dup, version=version))
         sender.expect(wire.PUBREC, packet_id=5, reason=0)
 
-    with resume(one, version, "sender", present=False) as sender:
+    with resume(broker, version, "sender", present=False) as sender:
         publish(sender, b"x", dup=False)
-        one.restart()
-    with resume(one, version, "sender") as sender:
+        broker.restart()
+    with resume(broker, version, "sender") as sender:
         publish(sender, b"x", dup=True)
-        one.restart()
-    with resume(one, version, "sender") as sender:
+        broker.restart()
+    with resume(broker, version, "sender") as sender:
         sender.send(wire.ack(wire.PUBREL, 5))
         sender.expect(wire.PUBCOMP, packet_id=5, reason=0)
-        one.restart()
-    with resume(one, version, "sender") as sender:
+        broker.restart()
+    with resume(broker, version, "sender") as sender:
         publish(sender, b"y", dup=False)  # The packet id is free: this is another message.
-    with resume(one, version, "receiver") as receiver:
+    with resume(broker, version, "receiver") as receiver:
         receiver.take("x", qos=2)
         receiver.take("y", qos=2)
         receiver.expect_silence()
@@ -213,17 +213,17 @@ def leave_a_will(one, version, delay_s, connected):
 @rule("[MQTT-3.1.2-8, MQTT311-3.1.2-8] the will of a client that was connected is published after "
       "a crash", ALL)
 def test_will(crashing, version):
-    one = crashing("--mqtt.will_grace_s=1")
-    leave_subscribed(one, version, "watcher", "will")
-    with leave_a_will(one, version, 0, connected=True):
-        one.restart()
-    with resume(one, version, "watcher") as watcher:
+    broker = crashing("--mqtt.will_grace_s=1")
+    leave_subscribed(broker, version, "watcher", "will")
+    with leave_a_will(broker, version, 0, connected=True):
+        broker.restart()
+    with resume(broker, version, "watcher") as watcher:
         watcher.take("gone", qos=1)
         watcher.ping()
-        settle(one)
-        one.restart()
+        settle(broker)
+        broker.restart()
         watcher.drop()
-    with resume(one, version, "watcher") as watcher:
+    with resume(broker, version, "watcher") as watcher:
         watcher.expect_silence()
 
 
@@ -231,12 +231,12 @@ def test_will(crashing, version):
       NEW)
 @pytest.mark.parametrize("connected", [True, False], ids=["connected", "away"])
 def test_delayed_will(crashing, version, connected):
-    one = crashing("--mqtt.will_grace_s=1")
-    leave_subscribed(one, version, "watcher", "will")
+    broker = crashing("--mqtt.will_grace_s=1")
+    leave_subscribed(broker, version, "watcher", "will")
     started = time.monotonic()
-    with leave_a_will(one, version, 2, connected):
-        one.restart()
-    with resume(one, version, "watcher") as watcher:
+    with leave_a_will(broker, version, 2, connected):
+        broker.restart()
+    with resume(broker, version, "watcher") as watcher:
         watcher.take("gone", qos=1)
         assert time.monotonic() - started >= 1.9
 
@@ -244,27 +244,27 @@ def test_delayed_will(crashing, version, connected):
 @rule("[MQTT-3.1.3-9] a client that returns after a crash within the delay has no will published",
       NEW)
 def test_delayed_will_of_one_who_returns(crashing, version):
-    one = crashing("--mqtt.will_grace_s=1")
-    leave_subscribed(one, version, "watcher", "will")
-    with leave_a_will(one, version, 10, connected=False):
+    broker = crashing("--mqtt.will_grace_s=1")
+    leave_subscribed(broker, version, "watcher", "will")
+    with leave_a_will(broker, version, 10, connected=False):
         due_at = time.monotonic() + 10
-        one.restart()
-    with resume(one, version, "mortal"), resume(one, version, "watcher") as watcher:
+        broker.restart()
+    with resume(broker, version, "mortal"), resume(broker, version, "watcher") as watcher:
         time.sleep(max(due_at - time.monotonic(), 1) + 1)  # Until the delay and the grace are over.
         watcher.expect_silence()
 
 
 @rule("[MQTT-3.3.2-5] a message goes on expiring while the broker is down", NEW)
 def test_message_expiry(crashing, version):
-    one = crashing()
-    leave_subscribed(one, version, "away", "t")
+    broker = crashing()
+    leave_subscribed(broker, version, "away", "t")
     began = time.monotonic()
-    with one.connected() as sender:
+    with broker.connected() as sender:
         sender.publish("t", b"short", 1, 1, props={"message_expiry": 1})
         sender.publish("t", b"long", 1, 2, props={"message_expiry": 1000})
         sender.publish("kept", b"short", 1, 3, retain=True, props={"message_expiry": 1})
-    crash_later(one, 2.1)
-    with resume(one, version, "away") as client:
+    crash_later(broker, 2.1)
+    with resume(broker, version, "away") as client:
         expect_time_left(client.take("long"), 1000, began, waited_s=2)
         client.subscribe("kept")
         client.expect_silence()
@@ -272,36 +272,36 @@ def test_message_expiry(crashing, version):
 
 @rule("[MQTT-3.1.2-23] a session goes on expiring while the broker is down", NEW)
 def test_session_expiry(crashing, version):
-    one = crashing()
-    with one.connected(client_id="short", clean=False, props={"session_expiry": 1}) as client:
+    broker = crashing()
+    with broker.connected(client_id="short", clean=False, props={"session_expiry": 1}) as client:
         client.disconnect()
-    leave_subscribed(one, version, "long", "t")
-    crash_later(one, 2)
-    resume(one, version, "short", present=False).drop()
-    resume(one, version, "long").drop()
+    leave_subscribed(broker, version, "long", "t")
+    crash_later(broker, 2)
+    resume(broker, version, "short", present=False).drop()
+    resume(broker, version, "long").drop()
 
 
 @rule("a session whose client was connected at a crash expires after it, and not at once", NEW)
 def test_session_expiry_of_the_connected(daemon, version):
-    one = daemon()
-    with (one.connected(client_id="short", clean=False, props={"session_expiry": 8}),
-          one.connected(client_id="other", clean=False, props={"session_expiry": 8})):
-        one.restart()
-    resume(one, version, "other").drop()
-    with one.connected(keep_alive=7) as clock:
+    broker = daemon()
+    with (broker.connected(client_id="short", clean=False, props={"session_expiry": 8}),
+          broker.connected(client_id="other", clean=False, props={"session_expiry": 8})):
+        broker.restart()
+    resume(broker, version, "other").drop()
+    with broker.connected(keep_alive=7) as clock:
         clock.expect_closed()  # After 10.5 s.
-    resume(one, version, "short", present=False).drop()
+    resume(broker, version, "short", present=False).drop()
 
 
 @rule("a subscription keeps its QoS, its options and its identifier in a crash", NEW)
 def test_subscription_options(crashing, version):
-    one = crashing()
+    broker = crashing()
     no_local, retain_as_published = 4, 8
-    with resume(one, version, "client", present=False) as client:
+    with resume(broker, version, "client", present=False) as client:
         client.subscribe(("t/+", 1 | no_local | retain_as_published), props={"subscription_id": 7})
         client.subscribe(("plain/#", 2), packet_id=1001)
-        one.restart()
-    with resume(one, version, "client") as client, one.connected() as sender:
+        broker.restart()
+    with resume(broker, version, "client") as client, broker.connected() as sender:
         client.publish("t/own", b"own", 1)
         sender.publish("t/a", b"x", 2, 1, retain=True)
         client.take("x", qos=1, retain=True, props={"subscription_id": [7]})
@@ -312,12 +312,12 @@ def test_subscription_options(crashing, version):
 
 @rule("an UNSUBSCRIBE that was acknowledged holds after a crash; shared subscriptions stay")
 def test_unsubscribed(daemon, version):
-    one = daemon()
-    with resume(one, version, "client", present=False) as client:
+    broker = daemon()
+    with resume(broker, version, "client", present=False) as client:
         client.subscribe(("off", 1), ("on", 1), ("$share/group/shared", 1))
         client.unsubscribe("off")
-        one.restart()
-    with resume(one, version, "client") as client, one.connected(version) as sender:
+        broker.restart()
+    with resume(broker, version, "client") as client, broker.connected(version) as sender:
         for n, topic in enumerate(("off", "on", "shared"), 1):
             sender.publish(topic, topic, 1, n)
         client.take("on")
@@ -327,26 +327,26 @@ def test_unsubscribed(daemon, version):
 
 @rule("a clean start that was acknowledged holds after a crash", BOTH)
 def test_clean_start(daemon, version):
-    one = daemon()
-    leave_subscribed(one, version, "client", "t")
-    with one.connected(version) as sender:
+    broker = daemon()
+    leave_subscribed(broker, version, "client", "t")
+    with broker.connected(version) as sender:
         sender.publish("t", b"old", 1)
-    with one.connected(version, "client"):
-        one.restart()
-    with resume(one, version, "client", present=False) as client:
+    with broker.connected(version, "client"):
+        broker.restart()
+    with resume(broker, version, "client", present=False) as client:
         client.expect_silence()
 
 
 @rule("QoS 0 messages that wait for a session are there after a crash, if the setting says so")
 @pytest.mark.parametrize("setting", ["true", "false"])
 def test_queued_qos0(daemon, version, setting):
-    one = daemon(f"--mqtt.queue_qos0={setting}")
-    leave_subscribed(one, version, "away", "t")
-    with one.connected(version) as sender:
+    broker = daemon(f"--mqtt.queue_qos0={setting}")
+    leave_subscribed(broker, version, "away", "t")
+    with broker.connected(version) as sender:
         sender.publish("t", b"x", 0)
         sender.publish("t", b"y", 1)
-    one.restart()
-    with resume(one, version, "away") as client:
+    broker.restart()
+    with resume(broker, version, "away") as client:
         if setting == "true":
             client.take("x", qos=0)
         client.take("y", qos=1)
@@ -357,12 +357,12 @@ def test_queued_qos0(daemon, version, setting):
 def test_messages_that_pass_through_leave_no_rows(daemon, window):
     """They are in the log. Rows are for messages that stay: a row costs more CPU than a message.
     The receiver keeps in step with the sender, so no backlog grows however they are scheduled."""
-    one, count = daemon(), 4_000
-    with resume(one, V5, "receiver", present=False) as receiver, one.connected() as sender:
+    broker, count = daemon(), 4_000
+    with resume(broker, V5, "receiver", present=False) as receiver, broker.connected() as sender:
         receiver.subscribe(("t", 1))
         for _ in range(count // window):
             sender.send(b"".join(wire.publish("t", b"x", 1, 1 + n) for n in range(window)))
             for _ in range(window):
                 sender.expect(wire.PUBACK, reason=0)
                 receiver.take("x")
-    assert one.ask("status")["table_rows"] / count < 0.05
+    assert broker.ask("status")["table_rows"] / count < 0.05

@@ -43,24 +43,24 @@ def expect_refusal(one, empty):
 @pytest.mark.parametrize("name", ["a", "b"])
 def test_an_empty_node_does_not_lead_before_the_other_one_is_back(pair, policy, name):
     """Either of them, as their names decide between two terms of one number."""
-    one = pair(policy=policy)
-    one.await_sync()
-    with one.connected() as client:
+    cluster = pair(policy=policy)
+    cluster.await_sync()
+    with cluster.connected() as client:
         for number in range(1, 101):
             client.publish(f"hall/{number}", b"kept", 1, number, retain=True)
-    one.await_equal()
-    empty = next(node for node in one.nodes if node.name == name)
-    good = next(node for node in one.nodes if node is not empty)
-    lose_both_and_the_data_of(one, empty)
-    expect_refusal(one, empty)
+    cluster.await_equal()
+    empty = next(node for node in cluster.nodes if node.name == name)
+    good = next(node for node in cluster.nodes if node is not empty)
+    lose_both_and_the_data_of(cluster, empty)
+    expect_refusal(cluster, empty)
     good.launch()
-    if good is one.standby:  # The one that led is gone with its data.
-        one.until(lambda: good.status()["peer"]["role"] == "standby", "the two to have met")
+    if good is cluster.standby:  # The one that led is gone with its data.
+        cluster.until(lambda: good.status()["peer"]["role"] == "standby", "the two to have met")
         assert "The other node has newer data" in empty.ctl("promote").stderr
-        one.promote(good)
-    one.until(good.leads, "the one with the data to lead")
-    one.call_primary(good)
-    one.await_equal()
+        cluster.promote(good)
+    cluster.until(good.leads, "the one with the data to lead")
+    cluster.call_primary(good)
+    cluster.await_equal()
     assert len(good.ctl("retained", "list").stdout.splitlines()) == 100
 
 
@@ -79,29 +79,29 @@ def test_nor_does_it_with_a_witness_that_lists_it(witnessed, policy):
 
 
 def test_by_force_it_leads_and_the_data_of_the_other_one_are_kept_whole(pair):
-    one = pair("--store.log_keep_bytes=1M")
-    a, b = one.nodes
-    with one.connected() as client:
+    cluster = pair("--store.log_keep_bytes=1M")
+    a, b = cluster.nodes
+    with cluster.connected() as client:
         for number in range(1, 101):
             client.publish(f"hall/{number}", b"kept" * 10_000, 1, number, retain=True)
-    one.await_equal()
+    cluster.await_equal()
     # What only the log held would be cut off it, and not replaced by a full sync.
-    one.until(lambda: a.ask("store info")["first_lsn"] > 1, "the tables to hold them")
-    lose_both_and_the_data_of(one, b)
+    cluster.until(lambda: a.ask("store info")["first_lsn"] > 1, "the tables to hold them")
+    lose_both_and_the_data_of(cluster, b)
     done = b.ctl("promote", "--force")
     assert done.returncode == 0 and "0 retained messages" in done.stdout, done
-    one.call_primary(b)
+    cluster.call_primary(b)
     b.await_port()
     with b.connected() as client:
         client.publish("since", b"new", 1, retain=True)
     a.launch()
-    one.await_equal()
+    cluster.await_equal()
     assert b.leads() and len(rows(b, "retained", "list")) == 1
     kept = next(row for row in rows(a, "diverged", "list") if row["contents"] == "everything")
     assert kept["messages"] == 100 and "damage" not in kept
     assert len(rows(a, "diverged", "show", kept["name"])) == 100
 
-    one.switch_over(a)
+    cluster.switch_over(a)
     a.await_port()
     assert rows(a, "diverged", "replay", kept["name"])[-1]["published"] == 100
     assert len(rows(a, "retained", "list")) == 101
@@ -109,18 +109,18 @@ def test_by_force_it_leads_and_the_data_of_the_other_one_are_kept_whole(pair):
 
 
 def test_after_a_power_cut_of_both_the_one_that_is_back_says_what_may_be_missing(pair):
-    one = pair(policy="heartbeat")
-    one.await_equal()
-    a, b = one.nodes
-    lose_power(one)
+    cluster = pair(policy="heartbeat")
+    cluster.await_equal()
+    a, b = cluster.nodes
+    lose_power(cluster)
     a.launch()
-    one.until(lambda: a.says("The last acknowledged messages may be missing here"), "the log")
-    waits = one.until(lambda: a.status()["failover"].get("waiting_for"), "the status to say so")
+    cluster.until(lambda: a.says("The last acknowledged messages may be missing here"), "the log")
+    waits = cluster.until(lambda: a.status()["failover"].get("waiting_for"), "the status to say so")
     assert "Start the other node" in waits and "'tandemqctl promote --force'" in waits
     assert waits in a.ctl("doctor").stdout
     b.launch()
-    one.find_primary()
-    one.await_equal()
+    cluster.find_primary()
+    cluster.await_equal()
 
 
 def test_without_room_for_a_full_sync_beside_its_data_a_node_waits_and_says_so(witnessed):

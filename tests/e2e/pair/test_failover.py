@@ -15,7 +15,7 @@ async def fail_over(load, rounds):
     for _ in range(rounds):
         await load.until(load.daemon.in_sync, "the standby to be in sync")
         await load.serving()
-        await asyncio.sleep(load.dice.random() * 0.5)
+        await asyncio.sleep(load.rng.random() * 0.5)
         await busy_moment(load)
         load.kill()
         load.launch()
@@ -25,9 +25,9 @@ async def fail_over(load, rounds):
 @pytest.mark.parametrize("mode", ["written", "flushed"])
 def test_nothing_acknowledged_is_lost_when_the_standby_takes_over(pair, mode):
     # So little memory and log that failovers also meet rounds of the tables, trims, reading back.
-    one = pair("--store.log_keep_bytes=1M", "--memory.message_cache_bytes=1M", mode=mode)
+    cluster = pair("--store.log_keep_bytes=1M", "--memory.message_cache_bytes=1M", mode=mode)
     rounds = scaled(6, 30)
-    load = run_load(one, lambda load: fail_over(load, rounds))
+    load = run_load(cluster, lambda load: fail_over(load, rounds))
     assert load.kills >= rounds
     assert load.busy_kills >= load.kills // 3, "most kills came before anybody was served"
-    one.await_equal()
+    cluster.await_equal()

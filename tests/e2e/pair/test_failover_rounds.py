@@ -19,37 +19,37 @@ async def kill(load, *_):
     load.kill()
 
 
-async def switch_over(load, lost, heir):
-    done = await asyncio.to_thread(load.dice.choice((lost, heir)).ctl, "switchover")
+async def switch_over(load, lost, successor):
+    done = await asyncio.to_thread(load.rng.choice((lost, successor)).ctl, "switchover")
     assert done.returncode == 0, load.story(f"{done.stderr}\n{load.daemon.text()}")
 
 
-async def fall_silent(load, lost, heir):
+async def fall_silent(load, lost, successor):
     """The clients' connections end only when the other node serves."""
     lost.pause()
-    await load.until(heir.leads, f"{heir.name} to take over")
+    await load.until(successor.leads, f"{successor.name} to take over")
     load.kill()
 
 
 async def fail_over(load, pair, kind):
     await load.until(pair.in_sync, "the standby to be in sync")
     await load.traffic(WORK)
-    await asyncio.sleep(load.dice.random() * 0.3)
+    await asyncio.sleep(load.rng.random() * 0.3)
     await busy_moment(load)
     pair.tries_both = True
-    lost, heir = pair.primary, pair.standby
-    await kind(load, lost, heir)
+    lost, successor = pair.primary, pair.standby
+    await kind(load, lost, successor)
     await load.traffic(WORK)
     await asyncio.to_thread(lambda: lost.is_away and lost.launch())
     pair.find_primary()
-    assert pair.primary is heir, load.story(f"{lost.name} leads again:\n{pair.text()}")
+    assert pair.primary is successor, load.story(f"{lost.name} leads again:\n{pair.text()}")
 
 
 async def play_rounds(load, pair, seconds):
     until = time.monotonic() + seconds
     await load.begin()
     while True:
-        for kind in load.dice.sample((kill, switch_over, fall_silent), 3):
+        for kind in load.rng.sample((kill, switch_over, fall_silent), 3):
             await fail_over(load, pair, kind)
         if time.monotonic() >= until:
             break
@@ -60,10 +60,10 @@ async def play_rounds(load, pair, seconds):
 
 @pytest.mark.scaled
 def test_nothing_acknowledged_is_lost_in_failovers_of_all_kinds(pair):
-    one = pair(*OPTIONS, policy="heartbeat")
-    load = Load(one, seed(), RATE)
+    cluster = pair(*OPTIONS, policy="heartbeat")
+    load = Load(cluster, seed(), RATE)
     try:
-        asyncio.run(play_rounds(load, one, scaled(12, 60)))
+        asyncio.run(play_rounds(load, cluster, scaled(12, 60)))
     finally:
         print(f"\n{load.summary()}")
-    one.await_equal()
+    cluster.await_equal()

@@ -44,10 +44,10 @@ def fenced(node):
 
 @pytest.mark.also_without_net_threads
 def test_the_operator_ends_the_other_node(pair, fence):
-    one = pair(f"--failover.fence_command={fence.path} peer")
-    one.await_sync()
-    fence.aim(one.primary)
-    dead, left = one.primary, one.standby
+    cluster = pair(f"--failover.fence_command={fence.path} peer")
+    cluster.await_sync()
+    fence.aim(cluster.primary)
+    dead, left = cluster.primary, cluster.standby
     refused = left.ctl("fence")
     assert refused.returncode == 1 and not refused.stdout
     assert "connected and in sync" in refused.stderr and "--force" in refused.stderr
@@ -64,48 +64,49 @@ def test_the_operator_ends_the_other_node(pair, fence):
     assert event["reason"] == "the operator ordered it: it ended with exit code 0"
     assert left.status()["failover"]["event"] != "fence"
     assert left.says("the fence command runs, as the operator has ordered") == 1
-    one.promote(left)
+    cluster.promote(left)
     dead.launch()
-    one.await_sync()
+    cluster.await_sync()
 
 
 def test_a_fence_that_fails_says_so(pair, fence):
-    one = pair(f"--failover.fence_command={fence.path} peer")
-    one.await_sync()
-    one.standby.kill()
-    one.until(lambda: not one.primary.status()["peer"]["connected"], "the link to end")
-    done = one.primary.ctl("fence")
+    cluster = pair(f"--failover.fence_command={fence.path} peer")
+    cluster.await_sync()
+    cluster.standby.kill()
+    cluster.until(lambda: not cluster.primary.status()["peer"]["connected"], "the link to end")
+    done = cluster.primary.ctl("fence")
     assert done.returncode == 1
     answer = json.loads(done.stdout)
     assert not answer["succeeded"] and answer["outcome"] == "it ended with exit code 7"
     assert answer["output"] == ["ending peer", "no target"]
-    assert fenced(one.primary)[0]["reason"].endswith("it ended with exit code 7")
-    one.standby.launch()
-    one.await_sync()
+    assert fenced(cluster.primary)[0]["reason"].endswith("it ended with exit code 7")
+    cluster.standby.launch()
+    cluster.await_sync()
 
 
 def test_two_fences_never_run_at_once(pair, fence):
-    one = pair(f"--failover.fence_command={fence.path} peer")
-    one.await_sync()
+    cluster = pair(f"--failover.fence_command={fence.path} peer")
+    cluster.await_sync()
     fence.gate.touch()
-    fence.aim(one.standby)
-    words = [CTL, f"--socket={one.primary.directory / 'admin.sock'}", "fence", "--force"]
+    fence.aim(cluster.standby)
+    words = [CTL, f"--socket={cluster.primary.directory / 'admin.sock'}", "fence", "--force"]
     with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as first:
-        one.until(lambda: one.primary.says("as the operator has ordered"), "the command to run")
-        second = one.primary.ctl("fence", "--force")
+        cluster.until(lambda: cluster.primary.says("as the operator has ordered"),
+                      "the command to run")
+        second = cluster.primary.ctl("fence", "--force")
         assert second.returncode == 1 and "already running" in second.stderr
         fence.gate.unlink()
         shown, _ = first.communicate(timeout=PAIR_TIMEOUT_S)
     assert first.returncode == 0 and "ending peer" in shown
-    assert one.standby.process.wait(PAIR_TIMEOUT_S) == -signal.SIGKILL
-    one.standby.is_away = True
-    one.standby.launch()
-    one.await_sync()
+    assert cluster.standby.process.wait(PAIR_TIMEOUT_S) == -signal.SIGKILL
+    cluster.standby.is_away = True
+    cluster.standby.launch()
+    cluster.await_sync()
 
 
 def test_without_a_command_or_a_peer_nothing_is_ended(pair, daemon):
-    one = pair()
-    one.await_sync()
-    done = one.primary.ctl("fence", "--force")
+    cluster = pair()
+    cluster.await_sync()
+    done = cluster.primary.ctl("fence", "--force")
     assert done.returncode == 1 and "failover.fence_command is not set" in done.stderr
     assert "no peer" in Ctl(daemon().directory / "admin.sock").refused("fence")

@@ -101,27 +101,29 @@ def test_a_pair_reports_and_repairs_its_floating_address_and_keeps_its_roles(pai
     command.write_text(SCRIPT.format(directory=tmp_path))
     command.chmod(0o755)
     holder.write_text("nobody\n")
-    one = pair(f"--vip.address={ON_NO_MACHINE}", "--vip.check_interval_s=1", policy="heartbeat",
-               own=lambda name: (f"--vip.command={command} {name}",))
-    a, b = one.nodes
-    one.await_sync()
-    one.until(lambda: holder.read_text() == "a\n", "a to take the address")
+    cluster = pair(f"--vip.address={ON_NO_MACHINE}", "--vip.check_interval_s=1", policy="heartbeat",
+                   own=lambda name: (f"--vip.command={command} {name}",))
+    a, b = cluster.nodes
+    cluster.await_sync()
+    cluster.until(lambda: holder.read_text() == "a\n", "a to take the address")
     term = a.status()["term"]
 
     for name in ("stuck", "b.fails"):
         (tmp_path / name).touch()
     holder.write_text("b\n")
-    one.until(lambda: "leads elsewhere" in problems(a).get("unreachable", ""), "the problem of a")
-    one.until(lambda: "fails (no key)" in verdict(a).get("reason", ""), "the fault of b")
+    cluster.until(lambda: "leads elsewhere" in problems(a).get("unreachable", ""),
+                  "the problem of a")
+    cluster.until(lambda: "fails (no key)" in verdict(a).get("reason", ""), "the fault of b")
     assert not a.ask("health")["ready"] and not b.ask("health")["ready"]
     assert "fails (no key)" in " ".join(ctl_of(b).run("doctor").stdout.decode().split())
     assert a.says("so this node takes it again") == b.says("exit code 1: no key") == 1
 
     for name in ("stuck", "b.fails"):
         (tmp_path / name).unlink()
-    one.until(lambda: a.ask("health")["ready"] and verdict(a)["serves"], "the repair")
+    cluster.until(lambda: a.ask("health")["ready"] and verdict(a)["serves"], "the repair")
     assert holder.read_text() == "a\n"
 
     (tmp_path / "a.fails").touch()
-    one.until(lambda: "no key" in problems(a).get("vip_unchecked", ""), "the failing check of a")
+    cluster.until(lambda: "no key" in problems(a).get("vip_unchecked", ""),
+                  "the failing check of a")
     assert a.ask("health")["ready"] and a.status()["term"] == term

@@ -48,36 +48,37 @@ def expect_tidy(one):
 
 @pytest.mark.scaled
 def test_after_a_long_absence_the_standby_gets_everything_under_load(pair, proxy):
-    one = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=8M",
-               "--replication.full_sync_bytes_per_s=8M", peer_ports=proxy.between)
+    cluster = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=8M",
+                   "--replication.full_sync_bytes_per_s=8M", peer_ports=proxy.between)
     seen = {}
 
     async def harm(load):
-        await load.until(one.in_sync, "the standby to be in sync")
-        standby = one.standby
+        await load.until(cluster.in_sync, "the standby to be in sync")
+        standby = cluster.standby
         standby.kill()
-        gone_at = log_of(one)["last_lsn"]
-        seen["queue"], seen["flow"] = fill(one, "bulk", MESSAGES, 1000)
-        filled_at = log_of(one)["last_lsn"]
-        await load.until(lambda: log_of(one)["tables_at"] >= filled_at, "the queue in the tables")
-        await load.until(lambda: log_of(one)["first_lsn"] > gone_at, "the log to be trimmed")
+        gone_at = log_of(cluster)["last_lsn"]
+        seen["queue"], seen["flow"] = fill(cluster, "bulk", MESSAGES, 1000)
+        filled_at = log_of(cluster)["last_lsn"]
+        await load.until(lambda: log_of(cluster)["tables_at"] >= filled_at,
+                         "the queue in the tables")
+        await load.until(lambda: log_of(cluster)["first_lsn"] > gone_at, "the log to be trimmed")
         proxy.to["b"].stall(after_bytes=4_000_000)  # The full sync lasts until the test has looked.
         standby.launch()
-        for node in one.nodes:
+        for node in cluster.nodes:
             await load.until(lambda: note(node, seen), "stats of the full sync")
         proxy.to["b"].resume()
-        await load.until(one.in_sync, "the standby to be in sync again")
+        await load.until(cluster.in_sync, "the standby to be in sync again")
 
-    run_load(one, harm, rate=200)
+    run_load(cluster, harm, rate=200)
     for name in "ab":
         assert all(metric in seen[name] for metric in STATS_KEYS), seen[name]
         assert 0 < seen[name]["rows"] < seen[name]["estimated_rows"], seen[name]
         # The tables may be some seconds old; what they do not have yet comes from the log.
         assert seen[name]["estimated_bytes"] > MESSAGES * 200, seen[name]
-    assert one.primary.name == "b"
-    seen["queue"].expect_all(one, seen["flow"])
-    one.await_equal()
-    expect_tidy(one)
+    assert cluster.primary.name == "b"
+    seen["queue"].expect_all(cluster, seen["flow"])
+    cluster.await_equal()
+    expect_tidy(cluster)
 
 
 # For each phase in which a node dies: the bytes after which the link stalls, so that a slow test
@@ -94,62 +95,63 @@ PHASES = {
 @pytest.mark.parametrize("victim", ["standby", "primary"])
 def test_a_death_during_a_full_sync_loses_nothing(pair, proxy, victim, phase):
     stall_after_bytes, is_reached = PHASES[phase]
-    one, filled = start_with_long_log(pair, "4M", peer_ports=proxy.between)
-    queue = Queue(one, "later")
-    with Flow(one, "later", rate=100) as flow:
+    cluster, filled = start_with_long_log(pair, "4M", peer_ports=proxy.between)
+    queue = Queue(cluster, "later")
+    with Flow(cluster, "later", rate=100) as flow:
         queues = [filled, (queue, flow)]
         proxy.to["b"].stall(stall_after_bytes)
-        one.standby.launch()
+        cluster.standby.launch()
         if stall_after_bytes < math.inf:
-            one.until(proxy.to["b"].is_stalled, "the link to stall")
-        one.until(lambda: is_reached(one), phase)
-        killed = getattr(one, victim)
+            cluster.until(proxy.to["b"].is_stalled, "the link to stall")
+        cluster.until(lambda: is_reached(cluster), phase)
+        killed = getattr(cluster, victim)
         killed.kill()
         proxy.cut()
         proxy.to["b"].resume()
         killed.launch()
-        one.find_primary()
-        one.await_sync()
-    one.kill()
-    one.launch()
+        cluster.find_primary()
+        cluster.await_sync()
+    cluster.kill()
+    cluster.launch()
     for queue, flow in queues:
-        queue.expect_all(one, flow)
-    one.await_equal()
-    expect_tidy(one)
+        queue.expect_all(cluster, flow)
+    cluster.await_equal()
+    expect_tidy(cluster)
 
 
 def test_a_full_sync_goes_on_where_the_link_was_cut(pair, proxy):
-    one, (queue, flow) = start_with_long_log(pair, "4M", peer_ports=proxy.between)
+    cluster, (queue, flow) = start_with_long_log(pair, "4M", peer_ports=proxy.between)
     proxy.to["b"].stall()
-    one.standby.launch()
+    cluster.standby.launch()
     rows = 0
     for cuts in (1, 2, 3):
         proxy.to["b"].stall(after_bytes=1_500_000)  # The full sync cannot end before the cut.
-        one.until(proxy.to["b"].is_stalled, "a new link to stall")
-        one.until(lambda: rows_taken(one) > rows, "more of the image")
-        rows = rows_taken(one)
+        cluster.until(proxy.to["b"].is_stalled, "a new link to stall")
+        cluster.until(lambda: rows_taken(cluster) > rows, "more of the image")
+        rows = rows_taken(cluster)
         proxy.cut()
-        one.until(lambda: one.standby.says("the link to a has ended") >= cuts, "the link to end")
+        cluster.until(lambda: cluster.standby.says("the link to a has ended") >= cuts,
+                      "the link to end")
     proxy.to["b"].resume()
-    one.await_equal()
+    cluster.await_equal()
     # Never from the beginning again.
-    assert one.standby.says("a full sync from") == 1, one.text()
-    assert one.standby.says("the link to a has ended") == 3, one.text()
-    one.kill()
-    one.launch()
-    queue.expect_all(one, flow)
+    assert cluster.standby.says("a full sync from") == 1, cluster.text()
+    assert cluster.standby.says("the link to a has ended") == 3, cluster.text()
+    cluster.kill()
+    cluster.launch()
+    queue.expect_all(cluster, flow)
 
 
 def test_a_full_sync_that_keeps_failing_is_reported(pair):
     require(MOUNTS)
-    one, _ = start_with_long_log(pair, "1G")
-    standby, blocked = one.standby, one.standby.data("store.image") / "mount"
+    cluster, _ = start_with_long_log(pair, "1G")
+    standby, blocked = cluster.standby, cluster.standby.data("store.image") / "mount"
     blocked.mkdir(parents=True)
     standby.wrapper = ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs tmpfs "$0" && exec "$@"',
                        blocked]
     standby.launch()
     reason = f"the full sync has failed: {blocked.parent} cannot be removed"
-    one.until(lambda: reason in standby.ctl("problems").stdout, "the problem")
-    one.until(lambda: reason in standby.ctl("doctor").stdout, "the finding")
+    cluster.until(lambda: reason in standby.ctl("problems").stdout, "the problem")
+    cluster.until(lambda: reason in standby.ctl("doctor").stdout, "the finding")
     blocked.rmdir()  # This also ends the mount in the daemon's namespace.
-    one.await_equal()
+    cluster.await_equal()

@@ -18,11 +18,11 @@ def start(api, pair):
     """A function that lets a pair start by itself; a leads, and b is in sync."""
 
     def start_pair():
-        one = pair(*api.options, policy="heartbeat", starts_itself=True,
-                   own=lambda name: (f"--kubernetes.pod=pod-{name}",))
-        assert one.find_primary().name == "a", one.text()
-        one.await_sync()
-        return one
+        cluster = pair(*api.options, policy="heartbeat", starts_itself=True,
+                       own=lambda name: (f"--kubernetes.pod=pod-{name}",))
+        assert cluster.find_primary().name == "a", cluster.text()
+        cluster.await_sync()
+        return cluster
 
     return start_pair
 

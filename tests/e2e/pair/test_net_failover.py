@@ -45,18 +45,19 @@ def test_a_primary_that_hangs_is_outbid_and_gives_the_address_up_when_it_wakes(n
     fail_over(pair, lambda node: node.pause(), b"hung")
     # One advertisement that is late gives the address to the other node, whose role file still says
     # that it may hold it; but not for long.
-    heir = pair.primary
-    late = pair.keepalived[heir.name].vrrp_pid()
+    successor = pair.primary
+    late = pair.keepalived[successor.name].vrrp_pid()
     os.kill(late, signal.SIGSTOP)
     pair.until(lambda: hung.name in pair.network.holders(), "the old primary to take the address")
     os.kill(late, signal.SIGCONT)
-    pair.await_vip(heir)
+    pair.await_vip(successor)
     hung.go_on()
     pair.until(lambda: not hung.leads(), "the old primary to step down")
     pair.await_equal()
-    pair.await_vip(heir)
+    pair.await_vip(successor)
     assert (hung.run_directory / "role").read_text() == "0\n"
-    pair.until(lambda: (heir.run_directory / "claim").read_text() == "0\n", "the end of the claim")
+    pair.until(lambda: (successor.run_directory / "claim").read_text() == "0\n",
+               "the end of the claim")
 
 
 def test_after_a_partition_the_newer_term_wins_and_nothing_is_thrown_away(net_pair):

@@ -152,9 +152,9 @@ def test_row_36_ten_thousand_idle_clients_are_back_soon(witnessed):
     pair = witnessed()
     pair.write()
     asleep = idle_clients(pair, IDLE_CLIENTS)
-    lost, heir = pair.primary, pair.standby
+    lost, successor = pair.primary, pair.standby
     pair.lose_host(lost)
-    pair.await_leader(heir)
+    pair.await_leader(successor)
     for client in connect_all_anew(pair, asleep):
         client.drop()
     pair.return_host(lost)

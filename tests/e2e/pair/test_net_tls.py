@@ -17,7 +17,7 @@ PERSISTENT = {"session_expiry": 3_600}
 
 
 @pytest.fixture
-def door(tmp_path):
+def tls_listener(tmp_path):
     """An authority, and the listener whose certificate it has signed."""
     authority = Authority(tmp_path / "authority")
     server = authority.issue("server", san=f"IP:{VIP}")
@@ -62,18 +62,18 @@ class Crowd:
 
 @pytest.mark.scaled
 @TLS
-def test_clients_resume_at_the_new_primary(witnessed, door, tls):
-    authority, listener = door
+def test_clients_resume_at_the_new_primary(witnessed, tls_listener, tls):
+    authority, listener = tls_listener
     pair = witnessed(listener, "--admin.http=127.0.0.1:0", "--limits.accept_rate=0")
     crowd = Crowd(pair, context(authority, version=tls))
     assert crowd.connect_all() == {(False, False)}
     assert counted(pair, pair.primary) == {"full": CLIENTS, "resumed": 0}
     pair.await_sync()
-    lost, heir = pair.primary, pair.standby
+    lost, successor = pair.primary, pair.standby
     pair.lose_host(lost)
-    pair.await_leader(heir)
+    pair.await_leader(successor)
     pair.until(lambda: pair.serves(port=TLS_PORT), "TLS at the virtual IP")
     crowd.leave()
     assert crowd.connect_all() == {(True, True)}
-    assert counted(pair, heir) == {"full": 0, "resumed": CLIENTS}
+    assert counted(pair, successor) == {"full": 0, "resumed": CLIENTS}
     crowd.leave()

@@ -76,10 +76,11 @@ def test_a_cloud_needs_no_keepalived_and_a_take_that_fails_is_reported(pair, tmp
     command, fixed = tmp_path / "move", tmp_path / "fixed"
     command.write_text(f"#!/bin/sh\ntest -e {fixed}\n")
     command.chmod(0o755)
-    one = pair(f"--vip.address={VIP}/24", f"--vip.command={command}",
-               own=lambda name: (f"--vip.role_file={tmp_path / name}.role",))
-    one.await_sync()
-    one.until(lambda: "vip.command take" in problems(one.primary).get("unreachable", ""), "it")
+    cluster = pair(f"--vip.address={VIP}/24", f"--vip.command={command}",
+                   own=lambda name: (f"--vip.role_file={tmp_path / name}.role",))
+    cluster.await_sync()
+    cluster.until(lambda: "vip.command take" in problems(cluster.primary).get("unreachable", ""),
+                  "it")
     fixed.touch()
-    one.until(lambda: one.primary.ask("health")["ready"], "the repeated take")
-    assert one.standby.ask("health")["ready"]
+    cluster.until(lambda: cluster.primary.ask("health")["ready"], "the repeated take")
+    assert cluster.standby.ask("health")["ready"]

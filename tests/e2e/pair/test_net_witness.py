@@ -248,13 +248,13 @@ def test_a_planned_stop_of_the_primary_has_the_standby_lead_at_once(witnessed):
 def test_a_switchover_moves_the_lead_at_the_witness_too(witnessed):
     pair = witnessed(timing=long_timeouts)
     for turn in range(4):
-        old, heir = pair.primary, pair.standby
+        old, successor = pair.primary, pair.standby
         pair.write()
-        asked = heir if turn % 2 else old
+        asked = successor if turn % 2 else old
         done = switch_over(pair, asked, "does not respond")
         assert done.returncode == 0, done
-        assert heir.leads(), pair.text()
-        pair.await_leader(heir)
+        assert successor.leads(), pair.text()
+        pair.await_leader(successor)
         pair.await_rest()
 
 

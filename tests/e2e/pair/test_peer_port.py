@@ -48,16 +48,16 @@ BAD_FRAMES = {
 @pytest.fixture
 def busy(pair, request):
     """A pair with traffic, that must not notice anything of what the test does."""
-    one = pair(PLAIN, *getattr(request, "param", ()))
-    one.await_sync()
-    with Flow(one, rate=RATE, retain=True) as flow:
-        one.until(lambda: flow.acknowledged >= 10, "traffic")
-        yield one
+    cluster = pair(PLAIN, *getattr(request, "param", ()))
+    cluster.await_sync()
+    with Flow(cluster, rate=RATE, retain=True) as flow:
+        cluster.until(lambda: flow.acknowledged >= 10, "traffic")
+        yield cluster
         before = flow.acknowledged
-        one.until(lambda: flow.acknowledged > before, "traffic afterwards")
-    for node in one.nodes:
-        assert node.says("has ended") == 0 and node.says("is in sync") == 1, one.text()
-    one.await_equal()
+        cluster.until(lambda: flow.acknowledged > before, "traffic afterwards")
+    for node in cluster.nodes:
+        assert node.says("has ended") == 0 and node.says("is in sync") == 1, cluster.text()
+    cluster.await_equal()
 
 
 def test_strangers_are_refused(busy):
@@ -77,11 +77,11 @@ def test_who_says_nothing_is_sent_away(busy):
 
 
 def test_the_pair_does_not_wait_for_a_silent_stranger(pair):
-    one = pair(PLAIN)
-    one.await_sync()
-    with Speaker(one.listen_ports[0]), Speaker(one.listen_ports[1]), Flow(one) as flow:
-        one.until(lambda: flow.acknowledged >= 50, "traffic")
-        assert not any(node.says("said nothing") for node in one.nodes), one.text()
+    cluster = pair(PLAIN)
+    cluster.await_sync()
+    with Speaker(cluster.listen_ports[0]), Speaker(cluster.listen_ports[1]), Flow(cluster) as flow:
+        cluster.until(lambda: flow.acknowledged >= 50, "traffic")
+        assert not any(node.says("said nothing") for node in cluster.nodes), cluster.text()
 
 
 def test_who_has_our_own_name_or_another_secret_is_refused(busy):
@@ -108,12 +108,12 @@ def test_bad_frames_of_somebody_who_knows_the_secret_are_refused(busy):
 
 
 def test_a_flood_of_connections_does_not_keep_the_peer_out(pair):
-    one = pair()
-    one.await_sync()
+    cluster = pair()
+    cluster.await_sync()
     over = threading.Event()
 
     def flood():
-        port = one.listen_ports[0]
+        port = cluster.listen_ports[0]
         while not over.is_set():
             with contextlib.suppress(OSError), Speaker(port, "127.0.0.7") as stranger:
                 stranger.send(HTTP)
@@ -121,10 +121,10 @@ def test_a_flood_of_connections_does_not_keep_the_peer_out(pair):
     flooder = threading.Thread(target=flood)
     flooder.start()
     try:
-        one.primary.await_text("too many connections from 127.0.0.7")
-        one.standby.kill()
-        one.standby.launch()
-        one.await_sync()
+        cluster.primary.await_text("too many connections from 127.0.0.7")
+        cluster.standby.kill()
+        cluster.standby.launch()
+        cluster.await_sync()
     finally:
         over.set()
         flooder.join()
@@ -185,10 +185,10 @@ def publish_secretly(one):
 def test_only_tls_hides_what_is_said(pair, proxy, tmp_path, how):
     options = {"certificates": signed_by(Authority(tmp_path / "ca")), "the secret": (),
                "nothing": (PLAIN,)}[how]
-    one = pair(*options, peer_ports=proxy.between)
-    one.await_sync()
-    publish_secretly(one)
-    one.await_equal()
+    cluster = pair(*options, peer_ports=proxy.between)
+    cluster.await_sync()
+    publish_secretly(cluster)
+    cluster.await_equal()
     seen = b"".join(said for link in proxy.links for said in link.recorded.values())
     assert (b"between us" in seen) is (how == "nothing")
 
@@ -196,17 +196,17 @@ def test_only_tls_hides_what_is_said(pair, proxy, tmp_path, how):
 @pytest.mark.parametrize("has_certificate", [True, False])
 def test_over_tls_nobody_is_let_in_without_a_certificate_of_ours(pair, tmp_path, has_certificate):
     ours = Authority(tmp_path / "ours")
-    one = pair(*signed_by(ours))
-    one.await_sync()
+    cluster = pair(*signed_by(ours))
+    cluster.await_sync()
     theirs = signed_by(Authority(tmp_path / "theirs"), ours) if has_certificate else ()
-    third = intruder(one, "c", one.secret, *theirs)
+    third = intruder(cluster, "c", cluster.secret, *theirs)
     reason = "not signed by replication.tls.ca" if has_certificate else "refused our certificate"
     try:
-        one.until(lambda: one.primary.says(reason), "the log to say why")
+        cluster.until(lambda: cluster.primary.says(reason), "the log to say why")
         assert third.status()["lsn"] == 0 and not third.status()["peer"]["connected"]
         third.stop()
     finally:
         third.remove()
-    publish_secretly(one)
-    assert one.in_sync()
-    one.await_equal()
+    publish_secretly(cluster)
+    assert cluster.in_sync()
+    cluster.await_equal()

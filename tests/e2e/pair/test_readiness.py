@@ -21,11 +21,11 @@ def listening(port):
 
 
 def test_a_standby_whose_port_is_taken_does_not_take_over(pair):
-    one = pair(*SHORT_TIMEOUTS, policy="heartbeat")
-    one.await_sync()
-    a, b = one.primary, one.standby
+    cluster = pair(*SHORT_TIMEOUTS, policy="heartbeat")
+    cluster.await_sync()
+    a, b = cluster.primary, cluster.standby
     with listening(b.port):
-        one.until(lambda: not json.loads(run_health(b).stdout)["ready"], "b to notice")
+        cluster.until(lambda: not json.loads(run_health(b).stdout)["ready"], "b to notice")
         assert run_health(b).returncode == 1
         a.await_text("b could not take over")
         await_finding(a, "pair", ERROR, "is in use by another process")
@@ -34,52 +34,52 @@ def test_a_standby_whose_port_is_taken_does_not_take_over(pair):
         assert refused.returncode == 1 and "could not serve clients" in refused.stderr, refused
         term = a.status()["term"]
         a.kill()
-        one.until(lambda: b.status()["failover"]["role"] == "reconciling", "b to give up")
+        cluster.until(lambda: b.status()["failover"]["role"] == "reconciling", "b to give up")
         assert b.status()["term"] == term and not b.says("restarts with its new role")
         assert "in use" in b.ctl("promote", "--force").stderr
         a.launch()
-        one.until(a.leads, "a to lead again")
-        one.await_sync()
-    one.until(lambda: b.ask("health")["ready"], "b to notice")
+        cluster.until(a.leads, "a to lead again")
+        cluster.await_sync()
+    cluster.until(lambda: b.ask("health")["ready"], "b to notice")
     assert run_health(b).returncode == 0
     a.kill()
-    one.await_takeover()
+    cluster.await_takeover()
 
 
 def test_restart_ends_if_the_standby_refuses_to_lead(pair, tmp_path, monkeypatch):
     # The check of /etc/tandemq needs the installed package; tests/e2e/packages covers it.
     (tmp_path / "runuser").symlink_to("/bin/true")
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
-    one = pair()
-    one.await_sync()
-    with listening(one.standby.port):
-        one.primary.await_text("b could not take over")
-        done = one.primary.ctl("restart", "--timeout=2s")
+    cluster = pair()
+    cluster.await_sync()
+    with listening(cluster.standby.port):
+        cluster.primary.await_text("b could not take over")
+        done = cluster.primary.ctl("restart", "--timeout=2s")
     assert done.returncode == 1 and "is in use by another process" in done.stderr, done
-    assert one.primary.says("; clients are paused") <= 7
+    assert cluster.primary.says("; clients are paused") <= 7
 
 
 def test_the_secret_is_changed_without_an_outage(pair):
-    one = pair()
-    one.await_sync()
-    a, b = one.nodes
-    old = one.secret.read_text()
-    new = write_secret(one.secret).read_text()
+    cluster = pair()
+    cluster.await_sync()
+    a, b = cluster.nodes
+    old = cluster.secret.read_text()
+    new = write_secret(cluster.secret).read_text()
 
     def reload(node, text):
-        one.secret.write_text(text)
+        cluster.secret.write_text(text)
         reloaded = node.ctl("config", "reload")
         assert reloaded.returncode == 0, reloaded.stderr
 
     reload(a, new + old)
-    one.secret.write_text(old)
+    cluster.secret.write_text(old)
     b.restart()  # It has the old one alone, and dials.
-    one.await_sync()
+    cluster.await_sync()
     await_finding(a, "settings", OK, "the same users")
     reload(b, new + old)
-    one.switch_over(b)  # Now the one that dials has the new one first, too.
-    one.await_sync()
+    cluster.switch_over(b)  # Now the one that dials has the new one first, too.
+    cluster.await_sync()
     reload(a, new)
     reload(b, new)
-    one.switch_over(a)
-    one.await_sync()
+    cluster.switch_over(a)
+    cluster.await_sync()

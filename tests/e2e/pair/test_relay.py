@@ -9,7 +9,7 @@ from support.balanced import RELAY, Backends, Numbered, await_ready
 from support.client import Client
 from support.monitoring import ANY_PORT, ask_health, metrics, value
 from support.ports import free_port, is_listening
-from support.tls_client import Door, TlsClient, context
+from support.tls_client import TlsClient, TlsListener, context
 from support.ws_client import WsClient
 
 NOT_AUTHORIZED = 0x87
@@ -26,8 +26,8 @@ def relay_problem(node):
 
 
 def test_a_relayed_client_is_served_as_on_the_primary_but_is_never_local(pair, tmp_path):
-    door = Door(tmp_path).asks_clients()
-    query = door.option().partition("?")[2]
+    listener = TlsListener(tmp_path).asks_clients()
+    query = listener.option().partition("?")[2]
     urls = {"tls": f"mqtts://127.0.0.1:{{}}?{query}", "ws": "ws://127.0.0.1:{}",
             "open": "mqtt://127.0.0.1:{}?auth.anonymous=loopback"}
     ports = {name: {kind: free_port() for kind in urls} for name in "ab"}
@@ -36,30 +36,33 @@ def test_a_relayed_client_is_served_as_on_the_primary_but_is_never_local(pair, t
         options = [f"--listener={url.format(ports[name][kind])}" for kind, url in urls.items()]
         return options if name == "a" else options[::-1]
 
-    one = pair(RELAY, ANY_PORT, own=listeners)
-    await_ready(one)
+    cluster = pair(RELAY, ANY_PORT, own=listeners)
+    await_ready(cluster)
     standby = ports["b"]
-    with (Client(one.standby.port, source="127.0.0.21") as plain, WsClient(standby["ws"]) as web,
-          TlsClient(standby["tls"], context(door.authority, door.authority.issue("sensor"))) as tls,
-          one.connected() as direct):
+    with (Client(cluster.standby.port, source="127.0.0.21") as plain,
+          WsClient(standby["ws"]) as web,
+          TlsClient(standby["tls"],
+                    context(listener.authority, listener.authority.issue("sensor"))) as tls,
+          cluster.connected() as direct):
         plain.connect()
         web.connect()
         tls.connect(login=None)
-        assert shown(one, plain)["address"] == "%s:%d" % plain.socket.getsockname()
-        assert shown(one, web)["listener"] == urls["ws"].format(ports["a"]["ws"])
-        assert shown(one, tls)["user"] == "sensor"
-        assert [shown(one, client)["relayed"] for client in (plain, web, tls, direct)] == \
+        assert shown(cluster, plain)["address"] == "%s:%d" % plain.socket.getsockname()
+        assert shown(cluster, web)["listener"] == urls["ws"].format(ports["a"]["ws"])
+        assert shown(cluster, tls)["user"] == "sensor"
+        assert [shown(cluster, client)["relayed"] for client in (plain, web, tls, direct)] == \
             [True, True, True, False]
         web.subscribe(("large", 1))
         plain.publish("large", bytes(range(256)) * 2000, qos=1)
         web.take(bytes(range(256)) * 2000)
-        assert value(metrics(one.standby), "tandemq_relay_connections") == 3
+        assert value(metrics(cluster.standby), "tandemq_relay_connections") == 3
         plain.disconnect()
     for name, reason in (("a", 0), ("b", NOT_AUTHORIZED)):
         with Client(ports[name]["open"]) as anonymous:
             anonymous.connect(reason=reason, login=None)
-    one.until(lambda: one.standby.status()["relay"]["connections"] == 0, "all clients to be gone")
-    assert value(metrics(one.standby), "tandemq_relay_connections_total") == 4
+    cluster.until(lambda: cluster.standby.status()["relay"]["connections"] == 0,
+                  "all clients to be gone")
+    assert value(metrics(cluster.standby), "tandemq_relay_connections_total") == 4
 
 
 def header(key, greetings):
@@ -86,24 +89,25 @@ def handshake(client, make_header):
 
 
 def test_a_forged_or_replayed_header_is_refused(pair):
-    one = pair(RELAY, ANY_PORT)
-    secret = one.secret.read_bytes().strip()
+    cluster = pair(RELAY, ANY_PORT)
+    secret = cluster.secret.read_bytes().strip()
     key = hmac.digest(secret, b"tandemq relay", "sha256")
-    with Client(one.listen_ports[0]) as peer:
+    with Client(cluster.listen_ports[0]) as peer:
         recorded, verdict = handshake(peer, lambda greetings: header(key, greetings))
         assert verdict == ACCEPTED
         peer.connect()
-        assert shown(one, peer)["address"] == "192.0.2.7:50123"
+        assert shown(cluster, peer)["address"] == "192.0.2.7:50123"
     followers = hmac.digest(secret, b"tandemq follower at another site", "sha256")
     for forge in (lambda _: recorded, lambda greetings: header(bytes(32), greetings),
                   lambda greetings: header(followers, greetings)):
-        with Client(one.listen_ports[0]) as stranger:
+        with Client(cluster.listen_ports[0]) as stranger:
             assert handshake(stranger, forge)[1] == UNPROVED
             stranger.expect_closed()
-    assert value(metrics(one.primary), "tandemq_relay_refused_total", reason="proof") >= 3
-    assert one.primary.says("is not proved by the secret of the pair") == 1
-    await_ready(one)
-    with Client(one.standby.port) as client:  # A header is no more than bytes to a client's port.
+    assert value(metrics(cluster.primary), "tandemq_relay_refused_total", reason="proof") >= 3
+    assert cluster.primary.says("is not proved by the secret of the pair") == 1
+    await_ready(cluster)
+    # A header is no more than bytes to a client's port.
+    with Client(cluster.standby.port) as client:
         client.send(GREETING + recorded)
         client.socket.shutdown(socket.SHUT_WR)
         client.expect_closed()
@@ -112,54 +116,55 @@ def test_a_forged_or_replayed_header_is_refused(pair):
 def test_behind_haproxy_a_switchover_and_a_crash_lose_nothing(pair, tmp_path):
     """HAProxy checks nothing here, so each node gets clients whatever its role is."""
     backends = Backends()
-    one = pair(RELAY, policy="heartbeat", own=backends.options)
-    await_ready(one)
+    cluster = pair(RELAY, policy="heartbeat", own=backends.options)
+    await_ready(cluster)
     with backends.balancer(tmp_path, route=None) as balancer, Numbered(balancer.port) as load:
         for _ in range(2):
-            load.traffic(one)
-            load.check_addresses(one)
-            one.switch_over(one.primary)
-            await_ready(one)
-            with one.standby.connected() as client:
-                assert shown(one, client)["relayed"]
-        load.traffic(one)
-        with one.standby.connected() as idle:
-            one.primary.kill()
+            load.traffic(cluster)
+            load.check_addresses(cluster)
+            cluster.switch_over(cluster.primary)
+            await_ready(cluster)
+            with cluster.standby.connected() as client:
+                assert shown(cluster, client)["relayed"]
+        load.traffic(cluster)
+        with cluster.standby.connected() as idle:
+            cluster.primary.kill()
             idle.expect_closed()
-        one.await_takeover()
-        load.traffic(one)
-        assert load.check_addresses(one) == 0
-    assert not any(node.says("in use by another process") for node in one.nodes), one.text()
+        cluster.await_takeover()
+        load.traffic(cluster)
+        assert load.check_addresses(cluster) == 0
+    assert not any(node.says("in use by another process") for node in cluster.nodes), cluster.text()
 
 
 def test_a_standby_that_loses_its_link_closes_the_relayed_connections(pair, proxy):
-    one = pair(RELAY, peer_ports=proxy.between)
-    await_ready(one)
-    with one.standby.connected() as client:
+    cluster = pair(RELAY, peer_ports=proxy.between)
+    await_ready(cluster)
+    with cluster.standby.connected() as client:
         for link in proxy.alive():
             if not link.recorded["a"].startswith(GREETING[:4]):
                 link.cut()
         client.expect_closed()
     proxy.refuse()
-    one.until(lambda: not is_listening(one.standby.port), "the standby to refuse clients")
+    cluster.until(lambda: not is_listening(cluster.standby.port), "the standby to refuse clients")
     proxy.allow()
-    await_ready(one)
-    with one.standby.connected() as client:
+    await_ready(cluster)
+    with cluster.standby.connected() as client:
         client.ping()
 
 
 def test_a_relay_that_cannot_work_is_a_problem_and_the_standby_is_not_ready(pair):
     stricter = f"mqtt://127.0.0.1:{free_port()}?max_qos=1"
-    one = pair(RELAY, ANY_PORT, own=lambda name: [f"--listener={stricter}"] if name == "b" else [])
-    b = one.standby
-    one.await_sync()
+    cluster = pair(RELAY, ANY_PORT, own=lambda name: [f"--listener={stricter}"]
+                   if name == "b" else [])
+    b = cluster.standby
+    cluster.await_sync()
 
     def problem():
         return [row for row in b.ask_rows("problems") or () if row.get("kind") == "relay_failed"
                 and f"no listener with the scheme, path and parameters of {stricter}" in
                 row["finding"]]
 
-    one.until(problem, "the problem")
+    cluster.until(problem, "the problem")
     status, body = ask_health(b, "ready")
     assert status == 503 and "cannot pass clients on" in body
     assert not is_listening(b.port)
@@ -169,10 +174,12 @@ def test_a_relay_that_cannot_work_is_a_problem_and_the_standby_is_not_ready(pair
     b.options = tuple(option for option in b.options if stricter not in option)
     with socket.create_server(("127.0.0.1", b.port)):
         b.launch()
-        one.until(lambda: "is in use by another process" in relay_problem(b), "the port's error")
-    await_ready(one)
+        cluster.until(lambda: "is in use by another process" in relay_problem(b),
+                      "the port's error")
+    await_ready(cluster)
 
     b.options = tuple(option for option in b.options if option != RELAY)
     b.restart()
-    one.until(lambda: relay_problem(b) == "failover.relay is false here, and true on the primary",
-              "the setting's error")
+    cluster.until(lambda: relay_problem(b) ==
+                  "failover.relay is false here, and true on the primary",
+                  "the setting's error")

@@ -15,7 +15,7 @@ from support.ports import free_port
 from support.profile import USER
 from support.revocations import PUMP_KEY, VALVE_KEY, PskClient
 from support.sessions import await_away, keep
-from support.tls_client import Door
+from support.tls_client import TlsListener
 from support.tokens import AUDIENCE, ISSUER, Key, key_set
 from support.wait import wait_until
 
@@ -73,7 +73,7 @@ def test_a_start_removes_only_the_user_that_has_left_the_file(daemon, tmp_path, 
         elif other_login == "service":
             options = [url(stack.enter_context(backend()))]
         elif other_login == "certificate":
-            listener = Door(tmp_path).asks_clients()
+            listener = TlsListener(tmp_path).asks_clients()
             options, login = [listener.option()], {"certificate": listener.authority.issue("anna")}
         node = daemon(f"--auth.password_file={users}", NO_GRACE, *options)
         port = listener if other_login == "certificate" else node
@@ -114,7 +114,7 @@ def test_a_reload_removes_a_user_from_a_file_that_is_not_replicated(daemon, tmp_
 
 
 def test_a_revoked_device_loses_its_will_and_its_session_is_reported(daemon, tmp_path):
-    listener = Door(tmp_path)
+    listener = TlsListener(tmp_path)
     authority, device = listener.authority, listener.authority.issue("bob")
     node = daemon(listener.asks_clients(crl=authority.crl()).option(), "--auth.anonymous=true")
     with populate(node, "bob", lambda **options: listener.connected(device, **options)):

@@ -23,20 +23,20 @@ def waits(node):
 @pytest.fixture
 def restored(pair, tmp_path):
     """`a` has the data of Monday again; `b` leads, and has what came since."""
-    one = pair()
-    a, b = one.nodes
-    with one.connected() as client:
+    cluster = pair()
+    a, b = cluster.nodes
+    with cluster.connected() as client:
         client.publish("monday", b"1", 1, 1, retain=True)
     assert a.ctl("backup", "create", str(tmp_path / "monday")).returncode == 0
-    with one.connected() as client:
+    with cluster.connected() as client:
         client.publish("tuesday", b"2", 1, 2, retain=True)
-    one.await_equal()
+    cluster.await_equal()
     a.stop()
-    one.promote(b)
+    cluster.promote(b)
     restore(a, tmp_path / "monday")
     a.launch()
-    one.until(lambda: waits(a), "it to wait")
-    return one
+    cluster.until(lambda: waits(a), "it to wait")
+    return cluster
 
 
 def test_it_waits_and_says_which_commands_decide(restored):

@@ -16,8 +16,8 @@ def test_no_node_takes_over_while_the_rules_differ(pair):
     both = pair(policy="heartbeat")
     a, b = both.nodes
     restart_with(b, "--heartbeat.timeout_ms=20000")
-    both.until(lambda: all("different failover rules" in verdict(one).get("reason", "")
-                           for one in both.nodes), "the verdict of both nodes")
+    both.until(lambda: all("different failover rules" in verdict(node).get("reason", "")
+                           for node in both.nodes), "the verdict of both nodes")
     assert b.ctl("health").returncode == 1 and "could not take over" in a.ctl("health").stdout
     a.kill()
     both.until(lambda: b.says("Connection refused"), "b to find that a is dead")

@@ -32,20 +32,20 @@ def test_the_first_node_waits_for_the_second_one_and_then_leads(tmp_path):
 
 
 def test_the_standby_leads_when_the_primary_comes_back_without_data(pair):
-    one = pair(policy="heartbeat", starts_itself=True)
-    a, b = one.nodes
-    assert one.find_primary() is a
-    with one.connected() as client:
+    cluster = pair(policy="heartbeat", starts_itself=True)
+    a, b = cluster.nodes
+    assert cluster.find_primary() is a
+    with cluster.connected() as client:
         client.publish("hall/1", b"kept", 1, 1, retain=True)
-    one.await_equal()
+    cluster.await_equal()
     b.pause()  # So that it does not take over.
     a.kill()
     b.kill()
     shutil.rmtree(a.directory / "data")
     a.launch()
     b.launch()
-    assert one.find_primary() is b
-    one.await_equal()
+    assert cluster.find_primary() is b
+    cluster.await_equal()
     assert len(rows(b, "retained", "list")) == 1
 
 

@@ -14,10 +14,10 @@ SWITCHOVER = ("site", "switchover", "--handover-only")
 
 @pytest.fixture
 def sites(tmp_path):
-    with Sites(tmp_path) as one:
-        one.pair.await_sync()
-        one.await_equal()
-        yield one
+    with Sites(tmp_path) as deployment:
+        deployment.pair.await_sync()
+        deployment.await_equal()
+        yield deployment
 
 
 def lose_site(sites):
@@ -30,7 +30,7 @@ def follow_far(sites, node):
     """Returns the options that the node has in its pair."""
     in_pair = node.options
     node.options = (*(one for one in in_pair if not one.startswith("--replication.peer=")),
-                    f"--follower.of=127.0.0.1:{sites.doors['far']}")
+                    f"--follower.of=127.0.0.1:{sites.follower_ports['far']}")
     if not node.is_away:
         node.stop()
     node.launch()

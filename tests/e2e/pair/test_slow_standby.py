@@ -30,61 +30,62 @@ def lag_bytes(one):
 
 @pytest.mark.parametrize("mode", ["received", "written", "flushed"])
 def test_a_standby_that_stands_still_delays_acknowledgements_once(pair, mode):
-    one = pair(TIMEOUT, mode=mode)
-    one.await_sync()
-    with Flow(one, rate=200, retain=True) as flow:
-        one.until(lambda: flow.acknowledged >= 20, "traffic")
+    cluster = pair(TIMEOUT, mode=mode)
+    cluster.await_sync()
+    with Flow(cluster, rate=200, retain=True) as flow:
+        cluster.until(lambda: flow.acknowledged >= 20, "traffic")
         began = time.monotonic()
-        one.standby.pause()
+        cluster.standby.pause()
         before = flow.acknowledged + flow.window
-        one.until(lambda: flow.acknowledged > before, "acknowledgements without the standby")
+        cluster.until(lambda: flow.acknowledged > before, "acknowledgements without the standby")
         assert time.monotonic() - began > TIMEOUT_MS / 1000 / 2, "they did not wait for it"
-        assert is_alone(one)
-        one.standby.go_on()
-        one.await_sync()
-    assert timeouts(one) == 1, one.text()
-    one.await_equal()
+        assert is_alone(cluster)
+        cluster.standby.go_on()
+        cluster.await_sync()
+    assert timeouts(cluster) == 1, cluster.text()
+    cluster.await_equal()
 
 
 @pytest.mark.scaled
 def test_the_memory_of_the_primary_is_bounded_while_the_standby_stands_still(pair):
     """It holds neither a link nor payloads for it. tests/bench/replicated.py measures the rest."""
-    one = pair(TIMEOUT, "--memory.message_cache_bytes=1M")
-    one.await_sync()
+    cluster = pair(TIMEOUT, "--memory.message_cache_bytes=1M")
+    cluster.await_sync()
     size, count = 50_000, scaled(800, 2000)
-    with Flow(one, size=size, retain=True) as flow:
-        one.until(lambda: flow.acknowledged >= count // 10, "the first tenth")
-        one.standby.pause()
+    with Flow(cluster, size=size, retain=True) as flow:
+        cluster.until(lambda: flow.acknowledged >= count // 10, "the first tenth")
+        cluster.standby.pause()
         wanted = flow.acknowledged + count
-        one.until(lambda: flow.acknowledged >= wanted, f"{size * count} bytes")
-        assert is_alone(one) and not one.primary.status()["peer"]["connected"]
-        assert one.primary.ask("store info")["memory"]["bodies_bytes"] <= 1 << 20
-    one.standby.go_on()
-    one.await_equal()
+        cluster.until(lambda: flow.acknowledged >= wanted, f"{size * count} bytes")
+        assert is_alone(cluster) and not cluster.primary.status()["peer"]["connected"]
+        assert cluster.primary.ask("store info")["memory"]["bodies_bytes"] <= 1 << 20
+    cluster.standby.go_on()
+    cluster.await_equal()
 
 
 def test_a_link_slower_than_the_load_delays_acknowledgements_at_most_so_long(pair, proxy):
-    one = pair(TIMEOUT, peer_ports=proxy.between)
-    one.await_sync()
-    with Flow(one, size=5000, rate=100, retain=True) as flow:
-        one.until(lambda: flow.acknowledged >= 20, "traffic")
+    cluster = pair(TIMEOUT, peer_ports=proxy.between)
+    cluster.await_sync()
+    with Flow(cluster, size=5000, rate=100, retain=True) as flow:
+        cluster.until(lambda: flow.acknowledged >= 20, "traffic")
         proxy.to["b"].bytes_per_s = 15_000  # The flow's window takes 5 s.
-        one.until(lambda: is_alone(one), "the primary to go on alone")
+        cluster.until(lambda: is_alone(cluster), "the primary to go on alone")
         before = flow.acknowledged
-        one.until(lambda: flow.acknowledged >= before + 300, "traffic without the standby")
+        cluster.until(lambda: flow.acknowledged >= before + 300, "traffic without the standby")
         proxy.to["b"].bytes_per_s = 0
-        one.await_sync()
+        cluster.await_sync()
     # Both nodes have this timeout, and either may be the first to end the link.
-    assert timeouts(one) or one.standby.says(f"has been silent for {TIMEOUT_MS} ms"), one.text()
-    one.await_equal()
+    assert timeouts(cluster) or cluster.standby.says(f"has been silent for {TIMEOUT_MS} ms"), \
+        cluster.text()
+    cluster.await_equal()
 
 
 def test_a_standby_that_slows_publishers_down_is_a_problem(pair, proxy, symptoms):
-    one = pair(peer_ports=proxy.between)
-    one.await_sync()
+    cluster = pair(peer_ports=proxy.between)
+    cluster.await_sync()
     proxy.to["b"].delay_s = 0.2
-    with Flow(one, retain=True):
-        symptoms.expect(one.primary, [
+    with Flow(cluster, retain=True):
+        symptoms.expect(cluster.primary, [
             (35, "all publishers wait: the standby is slow", PROBLEMS,
              "standby Acknowledgements take ... ms, because the standby confirms late")])
     proxy.to["b"].delay_s = 0
@@ -93,8 +94,8 @@ def test_a_standby_that_slows_publishers_down_is_a_problem(pair, proxy, symptoms
 @pytest.mark.parametrize("lag_max", [MEGABYTE, 12 * MEGABYTE])
 def test_async_slows_publishers_down_to_what_the_standby_takes(pair, proxy, lag_max):
     """What would be lost with the primary is measured on the link itself."""
-    one = pair(f"--replication.max_lag_bytes={lag_max}", mode="async", peer_ports=proxy.between)
-    one.await_sync()
+    cluster = pair(f"--replication.max_lag_bytes={lag_max}", mode="async", peer_ports=proxy.between)
+    cluster.await_sync()
     speed, size = 500_000, 20_000
     link, before = proxy.to["b"], proxy.to["b"].passed
     link.bytes_per_s = speed
@@ -103,16 +104,16 @@ def test_async_slows_publishers_down_to_what_the_standby_takes(pair, proxy, lag_
     def is_slowed():
         lags.append(flow.acknowledged * size - (link.passed - before))
         assert lags[-1] < lag_max + 2 * MEGABYTE, f"{lags[-1]} bytes behind"
-        told = lag_bytes(one)
+        told = lag_bytes(cluster)
         assert told < lag_max + 2 * MEGABYTE, f"status tells of {told} bytes"
         return flow.acknowledged * size >= lag_max + 3 * speed
 
-    with Flow(one, size=size, retain=True) as flow:
-        one.until(is_slowed, "publishers that are slowed")
+    with Flow(cluster, size=size, retain=True) as flow:
+        cluster.until(is_slowed, "publishers that are slowed")
         assert max(lags) > lag_max / 2, lags
-        assert not is_alone(one)
+        assert not is_alone(cluster)
         link.bytes_per_s = 0
-    one.await_equal()
+    cluster.await_equal()
 
 
 def leave_behind(one, proxy):
@@ -133,11 +134,11 @@ def leave_behind(one, proxy):
 
 
 def test_a_standby_that_missed_something_leads_only_if_it_is_forced(pair, proxy):
-    one = pair(TIMEOUT, peer_ports=proxy.between)
-    old, new = one.nodes
-    one.await_sync()
-    leave_behind(one, proxy)
-    one.until(lambda: not new.status()["peer"]["connected"], "the end of the link")
+    cluster = pair(TIMEOUT, peer_ports=proxy.between)
+    old, new = cluster.nodes
+    cluster.await_sync()
+    leave_behind(cluster, proxy)
+    cluster.until(lambda: not new.status()["peer"]["connected"], "the end of the link")
     here = new.status()["lsn"]
 
     done = new.ctl("promote")
@@ -149,17 +150,17 @@ def test_a_standby_that_missed_something_leads_only_if_it_is_forced(pair, proxy)
     new.launch()
     assert "continued without this node" in new.ctl("promote").stderr  # It is written down.
 
-    one.promote(new, "--force")
+    cluster.promote(new, "--force")
     with new.connected() as client:
         client.publish("since", b"forced", 1, retain=True)
     assert old.leads()  # Nobody has told it.
     there = old.status()["lsn"]
     proxy.allow()
-    one.await_equal()
-    assert one.primary is new and new.status()["term"] == 1001
+    cluster.await_equal()
+    assert cluster.primary is new and new.status()["term"] == 1001
     names = sorted(path.name for path in old.data("diverged").iterdir() if not path.suffix)
     # The tail that only the old primary had, and all data if a full sync has replaced them.
     replaced = [f"data-1-{there}"] if old.says("the full sync is complete") else []
     assert names == [*replaced, f"diverged-1-{here + 1}"], names
     assert old.says(f"records {here + 1} to {there} of term 1 are not in the log of b") == 1, (
-        one.text())
+        cluster.text())

@@ -33,14 +33,14 @@ def await_progress(one, flow):
 
 @pytest.mark.parametrize("killed", [False, True], ids=["thawed", "killed"])
 def test_a_primary_whose_disk_hangs_hands_over_and_only_catches_up(on_disks, pair, killed):
-    one = on_disks(pair(*TIMEOUTS, ANY_PORT))
-    old = one.primary
-    queue = Queue(one)
-    with Flow(one, rate=100) as flow:
-        await_progress(one, flow)
+    cluster = on_disks(pair(*TIMEOUTS, ANY_PORT))
+    old = cluster.primary
+    queue = Queue(cluster)
+    with Flow(cluster, rate=100) as flow:
+        await_progress(cluster, flow)
         with old.disk.frozen():
-            one.await_takeover()
-            await_progress(one, flow)  # So the old primary has closed the connection.
+            cluster.await_takeover()
+            await_progress(cluster, flow)  # So the old primary has closed the connection.
             expect_report(old)
             assert not old.leads()
             if killed:
@@ -48,64 +48,64 @@ def test_a_primary_whose_disk_hangs_hands_over_and_only_catches_up(on_disks, pai
         if killed:
             old.process.wait()
             old.launch()
-    one.await_equal()
-    assert one.primary is not old and not old.says("a full sync") and not old.says("truncated")
-    queue.expect_all(one, flow)
+    cluster.await_equal()
+    assert cluster.primary is not old and not old.says("a full sync") and not old.says("truncated")
+    queue.expect_all(cluster, flow)
 
 
 def test_an_idle_primary_notices_and_the_virtual_ip_moves_with_a_witness(on_disks, witnessed):
-    one = on_disks(witnessed())
-    one.await_rest()
-    one.write()
-    old, heir = one.primary, one.standby
+    pair = on_disks(witnessed())
+    pair.await_rest()
+    pair.write()
+    old, successor = pair.primary, pair.standby
     with old.disk.frozen():
-        one.await_leader(heir)
-        one.write()
-        one.until(lambda: not old.may_hold_vip(), "the role file of the old primary")
-    one.await_rest(heir)
+        pair.await_leader(successor)
+        pair.write()
+        pair.until(lambda: not old.may_hold_vip(), "the role file of the old primary")
+    pair.await_rest(successor)
 
 
 @pytest.mark.parametrize("busy", [False, True], ids=["idle", "busy"])
 def test_a_switchover_does_not_wait_for_the_disk_of_the_primary(on_disks, pair, busy):
-    one = on_disks(pair())  # With timeouts that no stall reaches.
-    old = one.primary
+    cluster = on_disks(pair())  # With timeouts that no stall reaches.
+    old = cluster.primary
     with old.connected() as client, old.disk.frozen():
         if busy:
             end = old.status()["lsn"]
             client.send(wire.publish("held", b"1", 1, 1, True))
-            one.until(lambda: old.status()["lsn"] > end, "the record")
-        one.switch_over(old)
+            cluster.until(lambda: old.status()["lsn"] > end, "the record")
+        cluster.switch_over(old)
         client.expect_closed()
-    one.await_equal()
+    cluster.await_equal()
 
 
 def test_both_keep_their_roles_while_both_disks_hang(on_disks, pair):
-    one = on_disks(pair(*TIMEOUTS, ANY_PORT, policy="heartbeat"))
-    primary, term = one.primary, one.primary.status()["term"]
-    queue = Queue(one)
-    with Flow(one, rate=100) as flow:
-        await_progress(one, flow)
-        with one.standby.disk.frozen(), primary.disk.frozen():
-            one.until(lambda: primary.says("The standby did not take over") >= 2,
-                      "the standby to decline twice")
-            for node in one.nodes:
+    cluster = on_disks(pair(*TIMEOUTS, ANY_PORT, policy="heartbeat"))
+    primary, term = cluster.primary, cluster.primary.status()["term"]
+    queue = Queue(cluster)
+    with Flow(cluster, rate=100) as flow:
+        await_progress(cluster, flow)
+        with cluster.standby.disk.frozen(), primary.disk.frozen():
+            cluster.until(lambda: primary.says("The standby did not take over") >= 2,
+                          "the standby to decline twice")
+            for node in cluster.nodes:
                 expect_report(node)
-            assert one.in_sync()
-        await_progress(one, flow)
-    one.await_equal()
+            assert cluster.in_sync()
+        await_progress(cluster, flow)
+    cluster.await_equal()
     assert primary.leads() and primary.status()["term"] == term
-    queue.expect_all(one, flow)
+    queue.expect_all(cluster, flow)
 
 
 def test_a_standby_whose_disk_hangs_is_left_behind_and_says_why(on_disks, pair):
-    one = on_disks(pair(*TIMEOUTS, ANY_PORT, policy="heartbeat"))
-    with Flow(one, rate=100, retain=True) as flow:
-        with one.standby.disk.frozen():
-            expect_report(one.standby)
-            await_progress(one, flow)
-            assert not one.standby.status()["failover"]["serves_if_peer_dies"]
-    one.await_equal()
-    assert one.primary.leads()
+    cluster = on_disks(pair(*TIMEOUTS, ANY_PORT, policy="heartbeat"))
+    with Flow(cluster, rate=100, retain=True) as flow:
+        with cluster.standby.disk.frozen():
+            expect_report(cluster.standby)
+            await_progress(cluster, flow)
+            assert not cluster.standby.status()["failover"]["serves_if_peer_dies"]
+    cluster.await_equal()
+    assert cluster.primary.leads()
 
 
 def test_a_single_node_reports_the_stall_and_continues_afterwards(on_disks, daemon):

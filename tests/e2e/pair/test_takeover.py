@@ -27,89 +27,90 @@ async def kill_and_wait(load, rounds):
 @pytest.mark.parametrize("mode", ["written", "flushed"])
 def test_nothing_acknowledged_is_lost_when_the_standby_takes_over_by_itself(pair, mode):
     rounds = scaled(4, 20)
-    one = pair("--store.log_keep_bytes=1M", "--memory.message_cache_bytes=1M", mode=mode,
-               policy="heartbeat")
-    load = run_load(one, lambda load: kill_and_wait(load, rounds))
+    cluster = pair("--store.log_keep_bytes=1M", "--memory.message_cache_bytes=1M", mode=mode,
+                   policy="heartbeat")
+    load = run_load(cluster, lambda load: kill_and_wait(load, rounds))
     assert load.kills >= rounds
-    one.await_equal()
+    cluster.await_equal()
 
 
 def test_a_primary_that_hangs_is_replaced_and_follows_when_it_comes_back(pair):
-    one = pair(*EARLY_TAKEOVER, policy="heartbeat")
-    one.await_sync()
-    with Flow(one, retain=True) as flow:
-        one.until(lambda: flow.acknowledged >= 20, "traffic")
-    hung = one.primary
+    cluster = pair(*EARLY_TAKEOVER, policy="heartbeat")
+    cluster.await_sync()
+    with Flow(cluster, retain=True) as flow:
+        cluster.until(lambda: flow.acknowledged >= 20, "traffic")
+    hung = cluster.primary
     hung.pause()
-    taken = one.standby
-    one.await_takeover()
+    taken = cluster.standby
+    cluster.await_takeover()
     hung.go_on()
-    one.until(lambda: not hung.leads(), "the old primary to step down")
-    one.find_primary()
-    assert one.primary is taken
-    one.await_equal()
+    cluster.until(lambda: not hung.leads(), "the old primary to step down")
+    cluster.find_primary()
+    assert cluster.primary is taken
+    cluster.await_equal()
 
 
 @pytest.mark.parametrize("fate", ["paused", "stopped", "lost"])
 def test_a_replaced_primary_acknowledges_nothing_while_the_other_node_is_away(pair, fate):
-    one = pair("--heartbeat.timeout_ms=1500", "--replication.timeout_ms=5000", policy="heartbeat")
-    one.await_sync()
-    old = one.primary
+    cluster = pair("--heartbeat.timeout_ms=1500", "--replication.timeout_ms=5000",
+                   policy="heartbeat")
+    cluster.await_sync()
+    old = cluster.primary
     with old.connected() as client:
         old.pause()
-        heir = one.await_takeover()
-        with heir.connected() as other:
+        successor = cluster.await_takeover()
+        with successor.connected() as other:
             other.publish("heir", b"acknowledged", qos=1, retain=True)
-        heir.pause() if fate == "paused" else heir.stop()
+        successor.pause() if fate == "paused" else successor.stop()
         client.send(wire.publish("old", b"never acknowledged", 1, 1, retain=True))
         old.go_on()
-        one.until(lambda: role_of(old) in ("solo", "reconciling"), "the old primary to decide")
-        assert not old.leads(), one.text()
+        cluster.until(lambda: role_of(old) in ("solo", "reconciling"), "the old primary to decide")
+        assert not old.leads(), cluster.text()
         packet = client.receive()
         assert packet is None or packet.type == wire.DISCONNECT, packet
-    one.until(lambda: "promote --force" in old.ctl("problems").stdout, "the advice in problems")
+    cluster.until(lambda: "promote --force" in old.ctl("problems").stdout, "the advice in problems")
     if fate == "lost":
-        one.promote(old, "--force")
+        cluster.promote(old, "--force")
         with old.connected() as client:
             client.publish("old", b"acknowledged", qos=1, retain=True)
         return
-    heir.go_on() if fate == "paused" else heir.launch()
-    assert one.find_primary() is heir
-    one.await_equal()
+    successor.go_on() if fate == "paused" else successor.launch()
+    assert cluster.find_primary() is successor
+    cluster.await_equal()
 
 
 def test_a_standby_that_is_not_in_sync_does_not_take_over(pair):
-    one = pair(*SHORT_TIMEOUTS, policy="heartbeat")
-    one.await_sync()
-    one.standby.pause()
-    one.until(lambda: role_of(one.primary) == "solo", "the primary to go on alone")
-    with one.connected() as client:
+    cluster = pair(*SHORT_TIMEOUTS, policy="heartbeat")
+    cluster.await_sync()
+    cluster.standby.pause()
+    cluster.until(lambda: role_of(cluster.primary) == "solo", "the primary to go on alone")
+    with cluster.connected() as client:
         client.publish("t", b"alone", qos=1, retain=True)
-    one.primary.kill()
-    one.standby.go_on()
-    one.until(lambda: role_of(one.standby) == "reconciling", "the standby to look around")
-    refusal = one.standby.ctl("promote")
+    cluster.primary.kill()
+    cluster.standby.go_on()
+    cluster.until(lambda: role_of(cluster.standby) == "reconciling", "the standby to look around")
+    refusal = cluster.standby.ctl("promote")
     assert refusal.returncode == 1, refusal
-    assert not one.standby.leads()
-    one.primary.launch()
-    one.until(one.primary.leads, "the one that was alone to lead again")
-    one.await_equal()
+    assert not cluster.standby.leads()
+    cluster.primary.launch()
+    cluster.until(cluster.primary.leads, "the one that was alone to lead again")
+    cluster.await_equal()
 
 
 def test_a_standby_that_crashes_delays_acknowledgements_for_a_moment_only(pair):
     """The flow would give up before replication.timeout_ms is over."""
-    one = pair(policy="heartbeat")
-    one.await_sync()
-    with Flow(one, rate=500, retain=True) as flow:
-        one.until(lambda: flow.acknowledged >= 50, "traffic")
-        one.standby.kill()
+    cluster = pair(policy="heartbeat")
+    cluster.await_sync()
+    with Flow(cluster, rate=500, retain=True) as flow:
+        cluster.until(lambda: flow.acknowledged >= 50, "traffic")
+        cluster.standby.kill()
         before = flow.acknowledged + flow.window
-        one.until(lambda: flow.acknowledged > before, "traffic without the standby")
-        assert role_of(one.primary) == "solo"
-        one.standby.launch()
-        one.await_sync()
-    assert one.primary.says("the standby is lost: the connection was lost") == 1, one.text()
-    one.await_equal()
+        cluster.until(lambda: flow.acknowledged > before, "traffic without the standby")
+        assert role_of(cluster.primary) == "solo"
+        cluster.standby.launch()
+        cluster.await_sync()
+    assert cluster.primary.says("the standby is lost: the connection was lost") == 1, cluster.text()
+    cluster.await_equal()
 
 
 def test_with_fencing_a_primary_cut_off_is_ended_before_its_standby_leads(pair, proxy, tmp_path):
@@ -120,36 +121,36 @@ def test_with_fencing_a_primary_cut_off_is_ended_before_its_standby_leads(pair, 
 [ -s {target} ] && kill -9 $(cat {target}) && echo "$1" >> {tmp_path}/fenced
 """)
     script.chmod(script.stat().st_mode | stat.S_IXUSR)
-    one = pair(*EARLY_TAKEOVER, f"--failover.fence_command={script} peer",
-               policy="fence", peer_ports=proxy.between)
-    one.await_sync()
-    with one.connected() as client:
+    cluster = pair(*EARLY_TAKEOVER, f"--failover.fence_command={script} peer",
+                   policy="fence", peer_ports=proxy.between)
+    cluster.await_sync()
+    with cluster.connected() as client:
         client.publish("t", b"before", qos=1, retain=True)
-    target.write_text(str(one.primary.process.pid))
-    cut_off, taken = one.primary, one.standby
+    target.write_text(str(cluster.primary.process.pid))
+    cut_off, taken = cluster.primary, cluster.standby
     proxy.refuse()
     proxy.cut()
-    one.await_takeover()
+    cluster.await_takeover()
     assert cut_off.process.wait(PAIR_TIMEOUT_S) == -signal.SIGKILL
     cut_off.is_away = True
     target.write_text("")
     assert (tmp_path / "fenced").read_text() == "peer\n"
     proxy.allow()
     cut_off.launch()
-    one.find_primary()
-    assert one.primary is taken
-    one.await_equal()
+    cluster.find_primary()
+    assert cluster.primary is taken
+    cluster.await_equal()
 
 
 def test_the_log_and_status_say_why_a_node_leads(pair):
-    one = pair(policy="heartbeat")
-    one.until(lambda: role_of(one.primary) == "paired", "the primary to have a standby")
-    failover = one.primary.status()["failover"]
+    cluster = pair(policy="heartbeat")
+    cluster.until(lambda: role_of(cluster.primary) == "paired", "the primary to have a standby")
+    failover = cluster.primary.status()["failover"]
     assert (failover["role"], failover["policy"]) == ("paired", "heartbeat")
     assert failover["event"] == "standby caught up" and failover["reason"]
-    one.until(lambda: role_of(one.standby) == "insync", "the standby to know")
-    one.primary.kill()
-    taken = one.await_takeover()
+    cluster.until(lambda: role_of(cluster.standby) == "insync", "the standby to know")
+    cluster.primary.kill()
+    taken = cluster.await_takeover()
     taken.await_text("failover: promoting -> solo (serving)")
     assert taken.says("failover: insync -> claiming (primary gone)")
     assert taken.says("failover: claiming -> promoting (confirmed)")

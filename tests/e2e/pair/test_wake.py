@@ -19,20 +19,20 @@ RAW_SOCKETS = ("CAP_NET_RAW and CAP_SETPCAP",
 
 
 def take_over(pair):
-    lost, heir = pair.primary, pair.standby
+    lost, successor = pair.primary, pair.standby
     pair.lose_host(lost)
     pair.until(pair.serves, "somebody at the virtual IP")
-    pair.call_primary(heir)
-    return heir
+    pair.call_primary(successor)
+    return successor
 
 
 def test_idle_clients_are_woken_by_the_node_that_takes_over(net_pair):
     require(RAW_SOCKETS)
     pair = net_pair(policy="heartbeat")
     asleep = idle_clients(pair, IDLE_CLIENTS)
-    heir = take_over(pair)
+    successor = take_over(pair)
     woken = connect_all_anew(pair, asleep)
-    assert heir.status()["failover"]["tickle_acks"]["sent"] >= IDLE_CLIENTS
+    assert successor.status()["failover"]["tickle_acks"]["sent"] >= IDLE_CLIENTS
     for client in woken:
         client.drop()
 
@@ -52,10 +52,10 @@ def test_without_the_capability_idle_clients_sleep_on_and_the_node_says_so(net_p
     require(RAW_SOCKETS)
     pair = net_pair(policy="heartbeat", wrapper=WITHOUT_NET_RAW)
     asleep = idle_clients(pair, IDLE_CLIENTS)
-    heir = take_over(pair)
-    assert heir.status()["failover"]["tickle_acks"] == {"enabled": False,
+    successor = take_over(pair)
+    assert successor.status()["failover"]["tickle_acks"] == {"enabled": False,
                                                  "reason": "it needs CAP_NET_RAW"}
-    assert heir.says("after a takeover idle clients reconnect at their next keep-alive") == 1
+    assert successor.says("after a takeover idle clients reconnect at their next keep-alive") == 1
     with select.epoll() as poller:
         for descriptor in asleep:
             poller.register(descriptor, select.EPOLLIN)
@@ -72,10 +72,10 @@ PING, EPHEMERAL = 6, 16
 
 
 def test_a_standby_is_told_of_the_clients(pair):
-    one = pair(PLAIN)
-    one.standby.kill()
-    with one.connected(), Speaker(one.listen_ports[0]) as speaker:
-        speaker.prove(one.secret.read_bytes().strip(), b"b")
+    cluster = pair(PLAIN)
+    cluster.standby.kill()
+    with cluster.connected(), Speaker(cluster.listen_ports[0]) as speaker:
+        speaker.prove(cluster.secret.read_bytes().strip(), b"b")
         speaker.say(HELLO)
         kinds = []
         while kinds.count(PING) < 3:

@@ -32,10 +32,10 @@ STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 class Soak:
     def __init__(self, plant, seed):
         self.plant, self.ledger = plant, plant.ledger
-        self.seed, self.dice = seed, random.Random(seed)
+        self.seed, self.rng = seed, random.Random(seed)
         self.load = Load(plant, seed)
-        self.chores = Chores(plant, self.load, self.dice)
-        self.faults = Faults(plant, self.load, self.chores, self.dice)
+        self.chores = Chores(plant, self.load, self.rng)
+        self.faults = Faults(plant, self.load, self.chores, self.rng)
         self.resources = Resources()
         self.expects_trend = False  # Set if the last quarter was long enough to judge the primary.
         self.outcomes = []
@@ -48,7 +48,7 @@ class Soak:
         return time.monotonic() - self.began
 
     def run(self, kinds, count, interval_s):
-        first, third, last = schedule(kinds, count, self.dice)
+        first, third, last = schedule(kinds, count, self.rng)
         count = len(first) + len(third) + len(last)
         self.plant.ctl(self.plant.primary(), "config", "set", "alert.webhook", self.hook.url)
         self.load.start()
@@ -59,7 +59,7 @@ class Soak:
             if index % FAULTS_PER_SHIFT == 0:
                 self.load.change_shifts()
             self.chores.do_routine()
-            self.chores.admit_guest(self.dice.choice(self.plant.nodes))
+            self.chores.admit_guest(self.rng.choice(self.plant.nodes))
             self.plant.pause(index * interval_s - self.age_s())
             self.plant.await_whole()
             if is_second_half:
@@ -67,15 +67,16 @@ class Soak:
             self._play(kind, count, spares_a=is_second_half)
         self.plant.pause(count * interval_s - self.age_s())
         self.expects_trend = (len(last) - 2 * SAMPLES_MIN) * interval_s > WARM_UP_S
-        self._judge_timeline(loaded_at)
+        self._verify_timeline(loaded_at)
         self._lose_site()
 
-    def _judge_timeline(self, since):
+    def _verify_timeline(self, since):
         events = self.plant.events(since)
         delivered = {(alert.get("kind"), alert["subject"])
                      for post in self.hook.posts for alert in post["alerts"]}
         gaps = [gap for gap in self.load.gaps if gap[0] >= since]
-        self.verdicts = truth.judge_outages(events, gaps) + truth.judge_warnings(events, delivered)
+        self.verdicts = truth.verify_outages(events,
+                                             gaps) + truth.verify_warnings(events, delivered)
         self.timeline = {"events": events, "gaps": gaps}
 
     def _node_with(self, role):
@@ -91,7 +92,7 @@ class Soak:
             self.load.await_delivery()
         node = self._node_with(kind.role)
         self.ledger.longest_gap_s = 0
-        self.chores.revoke(self.dice.choice(plant.nodes))
+        self.chores.revoke(self.rng.choice(plant.nodes))
         try:
             remark = kind.play(self.faults, node)
             repaired = time.monotonic()
@@ -130,8 +131,8 @@ class Soak:
         load.pair.host = FOLLOWER
         load.change_shifts()
         load.await_delivery()
-        plant.until(lambda: [one.name for one in load.publishers
-                             if one.site is load.pair and not one.is_at(FOLLOWER)],
+        plant.until(lambda: [publisher.name for publisher in load.publishers
+                             if publisher.site is load.pair and not publisher.is_at(FOLLOWER)],
                     "the devices to resume their sessions at the follower")
         self._check(mark, "the follower")
 

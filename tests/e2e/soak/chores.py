@@ -19,8 +19,8 @@ Guest = collections.namedtuple("Guest", "name password address")
 
 
 class Chores:
-    def __init__(self, plant, load, dice):
-        self.plant, self.load, self.ledger, self.dice = plant, load, plant.ledger, dice
+    def __init__(self, plant, load, rng):
+        self.plant, self.load, self.ledger, self.rng = plant, load, plant.ledger, rng
         self.done = collections.Counter()
         self.guests = []
         self.rules = RULES
@@ -28,10 +28,11 @@ class Chores:
         self._numbers = itertools.count(1)
         self._rights = itertools.cycle(RIGHTS)
         self._routine = itertools.cycle((self.renew_certificate, self.back_up, self.change_setting))
-        plant.network.ip("client", *(f"address add {one}/24 dev clients" for one in ADDRESSES))
+        plant.network.ip("client",
+                         *(f"address add {address}/24 dev clients" for address in ADDRESSES))
 
     def do_routine(self):
-        next(self._routine)(self.dice.choice(self.plant.nodes))
+        next(self._routine)(self.rng.choice(self.plant.nodes))
 
     def renew_certificate(self, node):
         certificate = self.plant.company.issue("pair", san=f"IP:{VIP}")
@@ -51,7 +52,7 @@ class Chores:
         self.done["backups restored and verified"] += 1
 
     def change_setting(self, node):
-        value = str(self.dice.randint(20, 200))
+        value = str(self.rng.randint(20, 200))
         self.plant.ctl(node, "config", "set", "limits.max_inflight", value)
         self.done["settings changed"] += 1
 
@@ -95,7 +96,7 @@ class Chores:
             for right, line in ((PUBLISH, f"write gate/{name}/in"),
                                 (RECEIVE, f"read gate/{name}/out")):
                 rules += "" if (name, right) in self.ledger.revoked else f"topic {line}\n"
-        if self.dice.random() < 0.5 and node.run("cat", f"{SETTINGS}/acl") == self.rules:
+        if self.rng.random() < 0.5 and node.run("cat", f"{SETTINGS}/acl") == self.rules:
             node.run("tee", f"{SETTINGS}/acl", input=rules)
             self.plant.until(lambda: node.call("systemctl", "reload", "tandemq").stderr, "a reload")
         else:
@@ -112,7 +113,7 @@ class Chores:
         site, gate, token = self.load.pair, f"gate/{guest.name}", secrets.token_bytes(8)
 
         def topics(messages):
-            return {one.topic for one in messages if one.payload == token}
+            return {message.topic for message in messages if message.payload == token}
 
         def has_ended(messages):
             return f"{gate}/end" in topics(messages)
@@ -122,7 +123,7 @@ class Chores:
             if self.fingerprint not in (None, served):
                 self.ledger.violations.append("a replaced certificate has returned")
             is_accepted = visitor.log_in(guest.name, guest.password, session=guest.name)
-            self.ledger.judge_right(guest.name, LOG_IN, is_accepted)
+            self.ledger.verify_right(guest.name, LOG_IN, is_accepted)
             if not is_accepted:
                 return
             assert auditor.log_in("auditor", site.passwords["auditor"]), "auditor cannot log in"
@@ -132,5 +133,5 @@ class Chores:
             for name in ("out", "end"):
                 auditor.publish(f"{gate}/{name}", token)
             for right, probe, name in ((PUBLISH, auditor, "in"), (RECEIVE, visitor, "out")):
-                self.ledger.judge_right(guest.name, right,
-                                        f"{gate}/{name}" in topics(probe.read_until(has_ended)))
+                self.ledger.verify_right(guest.name, right,
+                                         f"{gate}/{name}" in topics(probe.read_until(has_ended)))

@@ -88,9 +88,9 @@ class Session:
         if self.link and not self.link.transport.is_closing():
             self.link.transport.write(data)
 
-    async def stay_connected(self, dice):
+    async def stay_connected(self, rng):
         while True:
-            await asyncio.sleep(RETRY_S * dice.uniform(0.2, 1))
+            await asyncio.sleep(RETRY_S * rng.uniform(0.2, 1))
             if self.is_wanted:
                 with contextlib.suppress(OSError):
                     await self._connect()

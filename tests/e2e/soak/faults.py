@@ -31,15 +31,15 @@ class Faults:
     """Each public method is a fault, and takes the node that has the role of its Kind. It may
     return a remark for the progress line."""
 
-    def __init__(self, plant, load, chores, dice):
+    def __init__(self, plant, load, chores, rng):
         self.plant, self.network, self.load = plant, plant.network, load
-        self.chores, self.dice = chores, dice
+        self.chores, self.rng = chores, rng
         self.keeps_primary = False
 
     def _last(self, must_serve=True):
         """Lets a fault last. The service must not depend on the repair."""
         ledger = self.plant.ledger
-        self.plant.pause(self.dice.uniform(*OUTAGE_S))
+        self.plant.pause(self.rng.uniform(*OUTAGE_S))
         if must_serve:
             served_at = ledger.served_at
             self.plant.until(lambda: ledger.served_at == served_at and "nothing is acknowledged",
@@ -67,7 +67,7 @@ class Faults:
 
     def freeze(self, node):
         self._signal(node, "STOP", "tandemq")
-        self.plant.pause(self.dice.uniform(1, 4))
+        self.plant.pause(self.rng.uniform(1, 4))
         node.call("systemctl", "kill", "--signal=CONT", "tandemq")
 
     def hang(self, node):
@@ -80,7 +80,7 @@ class Faults:
         node.run("systemctl", "restart", "tandemq")
 
     def switch_over(self, _):
-        self.plant.ctl(self.dice.choice(self.plant.nodes), "switchover")
+        self.plant.ctl(self.rng.choice(self.plant.nodes), "switchover")
 
     def kill_keepalived(self, node):
         self._signal(node, "KILL", "tandemq-vip")
@@ -101,8 +101,8 @@ class Faults:
             node.pause()  # So that neither node outlives the other.
         for node in self.plant.nodes:
             node.power_off()
-        for node in self.dice.sample(self.plant.nodes, 2):
-            self.plant.pause(self.dice.uniform(0, 5))
+        for node in self.rng.sample(self.plant.nodes, 2):
+            self.plant.pause(self.rng.uniform(0, 5))
             node.boot()
 
     def cut_power_of_follower(self, _):
@@ -137,7 +137,7 @@ class Faults:
         self.network.heal()
 
     def partition(self, node):
-        direction = self.dice.choice(("both", "to", "from"))
+        direction = self.rng.choice(("both", "to", "from"))
         self._cut(node, self.plant.peer_of(node).host, direction)
         return f"direction: {direction}"
 
@@ -152,7 +152,7 @@ class Faults:
     def stop_witness(self, node):
         """In half of the cases the primary dies too, and the pair has to wait for the witness."""
         self.plant.etcd.kill()
-        if is_double := self.dice.random() < 0.5:
+        if is_double := self.rng.random() < 0.5:
             self.kill(node)
         self._last(must_serve=False)
         self.plant.etcd.start()
@@ -166,7 +166,7 @@ class Faults:
             "table ip outage { chain input {\ntype filter hook input priority 0;\n"
             f"ip saddr {{ {sources} }} tcp dport {port} drop;\n}}\n}}\n"))
         self._last()
-        if switches := not self.keeps_primary and self.dice.random() < 0.5:
+        if switches := not self.keeps_primary and self.rng.random() < 0.5:
             self.switch_over(None)
         self.network.run("client", ["nft", "delete", "table", "ip", "outage"])
         return "with a switchover" if switches else None
@@ -189,7 +189,7 @@ class Faults:
 
     def fill_queue(self, node):
         plant, site = self.plant, self.load.pair
-        name = f"historian-{self.dice.randrange(10_000)}"
+        name = f"historian-{self.rng.randrange(10_000)}"
         self.load.change_shifts()
         self.load.await_delivery()
         before = node.status()["max_queued_messages"]
@@ -262,7 +262,7 @@ class Faults:
         plant = self.plant
         plant.versions.reverse()
         version = plant.versions[0]
-        machines = [plant.follower, *self.dice.sample(plant.nodes, 2)]
+        machines = [plant.follower, *self.rng.sample(plant.nodes, 2)]
         for machine in machines if version == max(plant.versions) else reversed(machines):
             plant.install(machine, version)
             plant.until(lambda machine=machine: machine.status().get("version") != version,
@@ -311,13 +311,13 @@ WITNESS_KINDS = (
 )
 
 
-def schedule(kinds, count, dice):
+def schedule(kinds, count, rng):
     """Returns the first half, the third quarter and the last quarter of a run of `count` faults,
     each in shuffled rounds. The first half has every kind at least once."""
     def rounds(choice, length):
         drawn = []
         while choice and len(drawn) < length:
-            drawn += dice.sample(choice, len(choice))
+            drawn += rng.sample(choice, len(choice))
         return drawn[:length]
 
     first = rounds(kinds, max(count // 2, len(kinds)))
@@ -325,6 +325,6 @@ def schedule(kinds, count, dice):
     calm = [kind for kind in kinds if kind.keeps_primary]
     last = rounds([kind for kind in calm if kind.role == STANDBY], min(quarter, DROPOUTS_MAX))
     last += rounds([kind for kind in calm if kind.role != STANDBY], quarter - len(last))
-    dice.shuffle(last)
+    rng.shuffle(last)
     third = rounds([kind for kind in kinds if kind.ends != ANY], count - len(first) - len(last))
     return first, third, last

@@ -88,7 +88,7 @@ class Ledger:
                           for name in destinations
                           for topic, highest in self.arrived[name].items() if highest < mark[topic]]
 
-    def judge_retained(self, place, mark, found, *prefixes):
+    def verify_retained(self, place, mark, found, *prefixes):
         """`found` has the retained numbers by topic, read after all of `mark` had arrived."""
         for topic, stream in self.streams.items():
             if stream.is_retained and topic.startswith(prefixes):
@@ -106,7 +106,7 @@ class Ledger:
     def forget(self, user):
         self.revoked = {one for one in self.revoked if one[0] != user}
 
-    def judge_right(self, user, right, works):
+    def verify_right(self, user, right, works):
         is_revoked = (user, right) in self.revoked
         self.checks["revoked" if is_revoked else "granted"] += 1
         if works and is_revoked:

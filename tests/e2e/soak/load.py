@@ -33,7 +33,7 @@ SELECT topic, convert_from(payload, 'UTF8') FROM new ORDER BY id"""
 
 class Load:
     def __init__(self, plant, seed):
-        self.plant, self.ledger, self.dice = plant, plant.ledger, random.Random(seed)
+        self.plant, self.ledger, self.rng = plant, plant.ledger, random.Random(seed)
         self.pair = Site(VIP, plant.trust, plant.passwords)
         self.remote = Site(OFFICE, plant.trust, plant.remote_passwords)
         self.gaps = []  # The start and the end of each gap that the stopwatch has measured.
@@ -74,7 +74,8 @@ class Load:
         for work in (lambda: asyncio.run(self._run_clients()), self._read_table, self._order):
             self._spawn(work)
         self.plant.stack.callback(self.ends.set)
-        self.plant.until(lambda: [one.name for one in self.subscribers if not one.is_subscribed],
+        self.plant.until(lambda: [subscriber.name for subscriber in self.subscribers
+                                  if not subscriber.is_subscribed],
                          "the subscribers")
         self.publishes.set()
         self.change_shifts()
@@ -91,7 +92,7 @@ class Load:
         self.plant.stack.callback(thread.join, 10)
 
     async def _run_clients(self):
-        work = [*(one.stay_connected(self.dice) for one in (*self.publishers, *self.subscribers)),
+        work = [*(one.stay_connected(self.rng) for one in (*self.publishers, *self.subscribers)),
                 *map(self._measure, self.publishers)]
         tasks = list(map(asyncio.create_task, work))
         while not self.ends.is_set():
@@ -102,11 +103,11 @@ class Load:
     async def _measure(self, publisher):
         period_s, size = {**DEVICES, **RECIPES, **COMMANDS}[publisher.topic]
         while not self.publishes.is_set():
-            await asyncio.sleep(self.dice.random())
+            await asyncio.sleep(self.rng.random())
         while True:
             if self.publishes.is_set():
-                publisher.publish(self.dice.randbytes(size // 2).hex())
-            await asyncio.sleep(period_s * self.dice.uniform(0.5, 1.5))
+                publisher.publish(self.rng.randbytes(size // 2).hex())
+            await asyncio.sleep(period_s * self.rng.uniform(0.5, 1.5))
 
     def _order(self):
         while not self.ends.wait(BATCH_S):
@@ -156,7 +157,8 @@ class Load:
                   if stream.is_retained and mark[topic] and topic.startswith(prefixes)}
 
         def retained(messages):
-            return {one.topic: number_of(one.payload) for one in messages if one.retain}
+            return {message.topic: number_of(message.payload) for message in messages
+                    if message.retain}
 
         def read():
             with Probe(site) as probe:
@@ -167,7 +169,7 @@ class Load:
                     probe.read_until(lambda messages: wanted <= retained(messages).keys()
                                      or len(messages) > 10 * len(wanted))
                 probe.subscribe("gate/none")  # Fails if the silence was that of a lost broker.
-                self.ledger.judge_retained(place, mark, retained(probe.messages), *prefixes)
+                self.ledger.verify_retained(place, mark, retained(probe.messages), *prefixes)
 
         self.conclusively(read, f"the retained values of {place}")
 

@@ -208,7 +208,7 @@ class Plant:
         leaders = []
 
         def problem():
-            leaders[:] = [one for one in self.nodes if one.status().get("role") == "primary"]
+            leaders[:] = [node for node in self.nodes if node.status().get("role") == "primary"]
             return len(leaders) != 1 and f"{len(leaders)} primaries"
 
         self.until(problem, "one primary")

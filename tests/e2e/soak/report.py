@@ -20,15 +20,15 @@ def progress_line(age_s, number, count, outcome, node, remark):
 
 def _faults(outcomes):
     yield f"{'Fault':26}{'times':>6}{'median gap':>13}{'longest gap':>13}{'longest recovery':>18}"
-    for kind in sorted({one.kind for one in outcomes}, key=str.lower):
-        _, gaps, recoveries = zip(*(one for one in outcomes if one.kind == kind))
+    for kind in sorted({outcome.kind for outcome in outcomes}, key=str.lower):
+        _, gaps, recoveries = zip(*(outcome for outcome in outcomes if outcome.kind == kind))
         yield (f"{kind:26}{len(gaps):6}{statistics.median(gaps):11.1f} s{max(gaps):11.1f} s"
                f"{max(recoveries):16.1f} s")
 
 
 def _messages(ledger):
     for qos in (1, 2):
-        count = sum(one.acknowledged for one in ledger.streams.values() if one.qos == qos)
+        count = sum(stream.acknowledged for stream in ledger.streams.values() if stream.qos == qos)
         yield f"Acknowledged with QoS {qos}: {count:,}"
     for name, arrived in ledger.arrived.items():
         yield (f"  {name:14}{sum(arrived.values()):12,} arrived in order, "

@@ -81,10 +81,10 @@ class Resources:
     def findings(self, is_full_run):
         trends = self.trends()
         for role in LASTING_ROLES if is_full_run else ():
-            if not any(one.name.endswith(f"tandemq, {role}") for one in trends):
+            if not any(trend.name.endswith(f"tandemq, {role}") for trend in trends):
                 yield f"no {role} kept its role long enough for its resources to be judged"
-        yield from (f"growth of {', '.join(one.grown())} in {one.name}"
-                    for one in trends if one.grown())
+        yield from (f"growth of {', '.join(trend.grown())} in {trend.name}"
+                    for trend in trends if trend.grown())
 
     def trends(self):
         return [Trend(name, _median(samples[:len(samples) // 2]),

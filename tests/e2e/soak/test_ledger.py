@@ -45,18 +45,18 @@ def test_the_loss_of_the_last_message_is_found():
 @pytest.mark.parametrize("found, count", [({"hall/1": 3}, 0), ({"hall/1": 2}, 1), ({}, 1)])
 def test_an_old_or_missing_retained_value_is_found(found, count):
     ledger = ledger_after(1)
-    ledger.judge_retained("the pair", ledger.mark(), found, "hall/")
+    ledger.verify_retained("the pair", ledger.mark(), found, "hall/")
     assert kinds_of(ledger) == ["wrong retained value"] * count
 
 
 def test_a_right_that_returns_or_vanishes_is_found():
     ledger = Ledger()
     ledger.revoke("carl", "publish")
-    ledger.judge_right("carl", "publish", works=False)
-    ledger.judge_right("carl", "log in", works=True)
+    ledger.verify_right("carl", "publish", works=False)
+    ledger.verify_right("carl", "log in", works=True)
     assert not ledger.violations
-    ledger.judge_right("carl", "publish", works=True)
-    ledger.judge_right("carl", "log in", works=False)
+    ledger.verify_right("carl", "publish", works=True)
+    ledger.verify_right("carl", "log in", works=False)
     assert kinds_of(ledger) == ["revoked right returned", "granted right lost"]
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from soak.truth import judge_outages, judge_warnings
+from soak.truth import verify_outages, verify_warnings
 
 pytestmark = pytest.mark.once
 
@@ -12,7 +12,7 @@ pytestmark = pytest.mark.once
     (900, [], [False]), (50, [(200, 203)], [True, False])])
 def test_an_outage_must_match_the_gap_of_a_client(reported_ms, gaps, verdicts):
     events = [{"at": 100_000, "downtime_ms": reported_ms, "code": "crash"}]
-    assert [is_true for is_true, _ in judge_outages(events, gaps)] == verdicts
+    assert [is_true for is_true, _ in verify_outages(events, gaps)] == verdicts
 
 
 @pytest.mark.parametrize("at, subject, is_warned",
@@ -20,5 +20,5 @@ def test_an_outage_must_match_the_gap_of_a_client(reported_ms, gaps, verdicts):
 def test_a_warning_must_come_first(at, subject, is_warned):
     events = [{"at": at, "kind": "alert", "code": "disk_filling", "subject": subject},
               {"at": 2, "kind": "problem", "code": "disk_full", "subject": "a"}]
-    assert judge_warnings(events, {("disk_filling", subject)})[0][0] == is_warned
-    assert not judge_warnings(events, set())[0][0]
+    assert verify_warnings(events, {("disk_filling", subject)})[0][0] == is_warned
+    assert not verify_warnings(events, set())[0][0]

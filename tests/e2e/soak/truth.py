@@ -9,7 +9,7 @@ UNREPORTED_MAX_S = 2  # A longer gap must be in the timeline.
 WARNINGS = {"queue_full": "queue_near_limit", "disk_full": "disk_filling"}
 
 
-def judge_outages(events, gaps):
+def verify_outages(events, gaps):
     """Returns whether the report is true, and a line, for each outage and each unreported gap."""
     verdicts, unreported = [], set(gaps)
     for row in (row for row in events if "downtime_ms" in row):
@@ -24,15 +24,15 @@ def judge_outages(events, gaps):
                        for begin, end in sorted(unreported) if end - begin > UNREPORTED_MAX_S]
 
 
-def judge_warnings(events, delivered):
+def verify_warnings(events, delivered):
     """Returns the same for each queue or disk that has filled. `delivered` has the kind and subject
     of each alert that has reached the webhook."""
     verdicts = []
     for row in (row for row in events if row["kind"] == "problem" and row["code"] in WARNINGS):
         wanted = (WARNINGS[row["code"]], row["subject"])
         is_warned = wanted in delivered and any(
-            one["kind"] == "alert" and (one["code"], one["subject"]) == wanted
-            and one["at"] < row["at"] for one in events)
+            event["kind"] == "alert" and (event["code"], event["subject"]) == wanted
+            and event["at"] < row["at"] for event in events)
         verdicts.append((is_warned, f"{row['code']} of {row['subject']} at "
                          f"{_clock(row['at'] / 1000)}: {'an' if is_warned else 'no'} alert first"))
     return verdicts

@@ -271,7 +271,7 @@ class Contract:
         # None may arrive: on a line that is held, the bridge may just be reconnecting.
         deadline = time.monotonic() + self.timeout_s / 10
         while until_seen and time.monotonic() < deadline and not any(
-                self.arrivals(*one) for one in messages if one[0].origin != until_seen):
+                self.arrivals(*message) for message in messages if message[0].origin != until_seen):
             time.sleep(0.002)
         return messages
 
@@ -315,7 +315,7 @@ class Contract:
                                    Deviation(kind, phase, topic, detail, excuse))
 
     def failures(self):
-        return [one for one in self.deviations.values() if not one.excuse]
+        return [deviation for deviation in self.deviations.values() if not deviation.excuse]
 
     def becomes_true(self, condition, is_required=True):
         """Polls `condition`. The wait is shorter if the result cannot change the verdict."""
@@ -413,8 +413,9 @@ class Contract:
             return THERE if THERE in topic or topic.startswith(("in/", "problems")) else HERE
 
         counts = collections.Counter(
-            f"{one.kind} from {origin(one.topic)} ({one.excuse or 'NOT ANNOUNCED'})"
-            for one in self.deviations.values())
+            f"{deviation.kind} from {origin(deviation.topic)} "
+            f"({deviation.excuse or 'NOT ANNOUNCED'})"
+            for deviation in self.deviations.values())
         kinds = sorted({caveat.split()[0].rstrip(":") for caveat in self.caveats})
         return " | ".join([
             f"{self.broker.name} {self.broker.version}", self.protocol or "no protocol",
@@ -424,8 +425,9 @@ class Contract:
 
     def details(self):
         groups = collections.defaultdict(list)
-        for one in self.deviations.values():
-            groups[one.phase, one.kind, one.topic, one.excuse or "NOT ANNOUNCED"].append(one.detail)
+        for deviation in self.deviations.values():
+            groups[deviation.phase, deviation.kind, deviation.topic, deviation.excuse or
+                   "NOT ANNOUNCED"].append(deviation.detail)
         return "\n".join([*(f"  caveat: {caveat}" for caveat in self.caveats), *(
             f"  {phase}: {len(found)} {kind} on {topic} ({excuse}): {', '.join(found[:5])}"
             for (phase, kind, topic, excuse), found in groups.items())])

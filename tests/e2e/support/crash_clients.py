@@ -179,7 +179,7 @@ class Publisher(Peer):
         self.owed += (now() - self.owed_at) / 1e9 * self.rate
         self.owed, self.owed_at = min(self.owed, BURST), now()
         self.pump()
-        delay = self.load.dice.random() * TICK_S
+        delay = self.load.rng.random() * TICK_S
         self.ticker = asyncio.get_running_loop().call_later(delay, self.tick)
 
     def pump(self):
@@ -188,7 +188,7 @@ class Publisher(Peer):
                 message = self.waiting.pop(0).next_message()
             elif self.owed >= 1 and not self.load.resting:
                 self.owed -= 1
-                message = self.load.dice.choice(self.topics).next_message()
+                message = self.load.rng.choice(self.topics).next_message()
             else:
                 return
             packet_id = self.free_id()
@@ -293,7 +293,7 @@ class Subscriber(Peer):
         if self.late_s == 0:
             self.flush()
         elif self.timer is None:
-            delay = self.load.dice.random() * self.late_s
+            delay = self.load.rng.random() * self.late_s
             self.timer = asyncio.get_running_loop().call_later(delay, self.flush)
 
     def flush(self):
@@ -310,18 +310,18 @@ class Subscriber(Peer):
     def ask(self, packet_type, subscriptions):
         self.asking = (packet_type, subscriptions)
         if packet_type == wire.SUBSCRIBE:
-            for one in subscriptions:
-                one.spans.append(Span(now()))
+            for subscription in subscriptions:
+                subscription.spans.append(Span(now()))
         else:
-            for one in subscriptions:
-                one.spans[-1].leaving_at = now()
+            for subscription in subscriptions:
+                subscription.spans[-1].leaving_at = now()
         if self.online:
             self.send_question()
 
     def send_question(self):
         packet_type, subscriptions = self.asking
         self.ask_id += 1
-        names = [one.name for one in subscriptions]
+        names = [subscription.name for subscription in subscriptions]
         if packet_type == wire.SUBSCRIBE:
             pairs = [(name, self.reader.qos) for name in names]
             self.send(wire.subscribe(pairs, self.ask_id, version=self.version))
@@ -356,15 +356,15 @@ class Wanderer(Subscriber):
             roaming.cancel()
 
     async def roam(self):
-        dice = self.load.dice
+        rng = self.load.rng
         while True:
-            await asyncio.sleep(dice.uniform(1, 4))
+            await asyncio.sleep(rng.uniform(1, 4))
             # An abandoned CONNECT could reach the broker after the next one and take it over.
             if self.online and not self.load.resting:
-                self.leave(politely=dice.random() < 0.5)
+                self.leave(politely=rng.random() < 0.5)
 
     async def pause(self):
-        back_at = now() + self.load.dice.uniform(0.02, 6) * 1e9
+        back_at = now() + self.load.rng.uniform(0.02, 6) * 1e9
         while self.load.parked or (now() < back_at and not self.load.resting):
             await asyncio.sleep(RETRY_S)
 
@@ -380,11 +380,11 @@ class Churner(Subscriber):
             changing.cancel()
 
     async def change(self):
-        dice = self.load.dice
+        rng = self.load.rng
         while True:
-            await asyncio.sleep(dice.uniform(0.02, 0.4))
+            await asyncio.sleep(rng.uniform(0.02, 0.4))
             if not (self.load.resting or self.asking) and self.online:
-                one = dice.choice(self.reader.subscriptions[1:])
+                one = rng.choice(self.reader.subscriptions[1:])
                 self.ask(wire.UNSUBSCRIBE if one.is_on() else wire.SUBSCRIBE, [one])
 
 

@@ -1,7 +1,7 @@
 """Tracks the messages that the clients of a crash test are owed and receive. Uses no sockets.
 
 The ledger hears of each message when it is sent and when it is acknowledged, and of each receipt.
-What can be judged at once raises AssertionError at once; `judge` does the rest when all is quiet.
+What can be judged at once raises AssertionError at once; `verify` does the rest when all is quiet.
 One thread sees all of it, so times (time.monotonic_ns) order what happened without a doubt.
 """
 
@@ -120,7 +120,8 @@ class Reader:
         self.receipts = {}
 
     def subscription_to(self, topic):
-        return next((one for one in self.subscriptions if matches(one.name, topic.name)), None)
+        return next((subscription for subscription in self.subscriptions
+                     if matches(subscription.name, topic.name)), None)
 
 
 class Ledger:
@@ -198,15 +199,15 @@ class Ledger:
         span = reader.subscription_to(message.topic).spans[-1]
         return message.topic.qos == 1 and message.sends > 1 and message.sent_at < span.on_at
 
-    def judge(self):
+    def verify(self):
         """Checks for missing and unexpected messages once all traffic has stopped."""
         for topic in self.topics.values():
             assert topic.acknowledged == len(topic.messages), (
                 f"{topic.name}: {len(topic.messages)} sent, {topic.acknowledged} acknowledged")
             for reader in self.readers:
-                self._judge(reader, topic)
+                self._verify(reader, topic)
 
-    def _judge(self, reader, topic):
+    def _verify(self, reader, topic):
         subscription = reader.subscription_to(topic)
         if subscription is None:
             assert topic.name not in reader.receipts, f"{reader.name} got {topic.name} unasked"

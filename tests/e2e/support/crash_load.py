@@ -43,7 +43,7 @@ class Load:
         """A client gives up a SYN that is not answered within `connect_s`."""
         self.daemon, self.seed = daemon, seed
         self.connect_s = connect_s
-        self.dice = random.Random(seed)
+        self.rng = random.Random(seed)
         self.ledger = Ledger()
         self.resting = False  # Nothing new but what `settle` asks for.
         self.parked = False  # Wanderers stay away.
@@ -110,7 +110,7 @@ class Load:
         self.busy_kills += self.accepted >= PUBLISHERS and self.in_flight() > 0
 
     def in_flight(self):
-        return sum(len(one.flight) for one in self.publishers)
+        return sum(len(publisher.flight) for publisher in self.publishers)
 
     def launch(self):
         self.accepted = 0
@@ -152,7 +152,8 @@ class Load:
     async def serving(self):
         """Waits until clients are back and messages flow, so that a kill meets them."""
         await self.traffic(RATE // 10)
-        await self.until(lambda: all(one.online for one in self.publishers), "all publishers")
+        await self.until(lambda: all(publisher.online for publisher in self.publishers),
+                         "all publishers")
 
     def start(self, peers):
         for peer in peers:
@@ -182,7 +183,7 @@ class Load:
         """Subscribers first: whoever is steady gets all from the first message on."""
         self.resting = True  # Otherwise the wanderers are all online only by luck.
         self.start(self.subscribers)
-        await self.until(lambda: all(one.is_idle() for one in self.subscribers),
+        await self.until(lambda: all(subscriber.is_idle() for subscriber in self.subscribers),
                          "the first subscriptions")
         self.resting = False
         self.start(self.publishers + self.watchers)
@@ -204,16 +205,16 @@ class Load:
         await self._until_idle()
         await self._fence()
         try:
-            self.ledger.judge()
+            self.ledger.verify()
             self._check_retained()
         except AssertionError as failure:
             raise AssertionError(self.story(str(failure))) from None
         await self._end()
 
     async def _until_idle(self):
-        await self.until(lambda: all(one.is_idle() for one in self.publishers),
+        await self.until(lambda: all(publisher.is_idle() for publisher in self.publishers),
                          "the acknowledgements of all that was published")
-        await self.until(lambda: not any(one.asking for one in self.subscribers),
+        await self.until(lambda: not any(subscriber.asking for subscriber in self.subscribers),
                          "the answers to SUBSCRIBE and UNSUBSCRIBE")
 
     async def _fence(self):
@@ -225,8 +226,8 @@ class Load:
             return one.is_idle() and one.reader.receipts["fence"].last == number
 
         def missing():
-            return ", ".join(one.name for one in self.subscribers if "fence" not in
-                             one.reader.receipts or not arrived(one))
+            return ", ".join(subscriber.name for subscriber in self.subscribers if "fence" not in
+                             subscriber.reader.receipts or not arrived(subscriber))
 
         try:
             await self.until(lambda: not missing(), f"fence {number}")
@@ -268,12 +269,12 @@ class Load:
                 f"({self.busy_kills} with messages in flight, {self.early_kills} before anybody "
                 f"was accepted), {ledger.copies} copies by publishers, {ledger.redelivered} "
                 f"redeliveries, longest gap {ledger.gap_ns / 1e9:.2f} s, "
-                f"{sum(one.looks for one in self.watchers)} looks at what is retained")
+                f"{sum(watcher.looks for watcher in self.watchers)} looks at what is retained")
 
 
 async def busy_moment(load):
     """Returns after a few milliseconds, when each connected publisher has messages in flight."""
-    await asyncio.sleep(load.dice.random() * POLL_S)
+    await asyncio.sleep(load.rng.random() * POLL_S)
     for publisher in load.publishers:
         if publisher.online:
             publisher.owed += BURST

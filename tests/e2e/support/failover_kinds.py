@@ -116,7 +116,7 @@ class Failovers:
         self.load.keep_alive(SILENCE_S)
         row = []
         for _ in range(count):
-            row = row or self.load.dice.sample(self.kinds, len(self.kinds))
+            row = row or self.load.rng.sample(self.kinds, len(self.kinds))
             await self._fail_over(row.pop())
         await self.load.settle()
 
@@ -124,19 +124,20 @@ class Failovers:
         load, pair, harm = self.load, self.pair, KINDS[kind]
         await load.until(lambda: is_well(pair), "the pair to be well")
         await self._work()
-        lost, heir = pair.primary, pair.standby
-        assert lost.leads(), load.story(f"{heir.name} has taken over by itself:\n{pair.text()}")
+        lost, successor = pair.primary, pair.standby
+        assert lost.leads(), \
+            load.story(f"{successor.name} has taken over by itself:\n{pair.text()}")
         await busy_moment(load)
         load.ledger.forget_gaps()
         began = time.monotonic()
         await asyncio.to_thread(harm.do, pair, lost)
         await self._work()
-        await load.until(heir.leads, f"{heir.name} to lead after: {kind}")
+        await load.until(successor.leads, f"{successor.name} to lead after: {kind}")
         await self._work()  # The gap is counted when it has ended.
         self.gaps[kind].append(load.ledger.gap_ns / 1e9)
         print(f"{load.age_s():7.1f} s  {kind:24} {self.gaps[kind][-1]:6.2f} s", flush=True)
         await asyncio.sleep(began + self.pause_s - time.monotonic())
-        pair.call_primary(heir)
+        pair.call_primary(successor)
         await asyncio.to_thread(harm.undo, pair, lost)
 
     async def _work(self):

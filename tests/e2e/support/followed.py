@@ -71,29 +71,29 @@ class Sites:
     def __init__(self, directory, *options, delay_s=0, far=(), **how):
         """`delay_s` is how long a byte needs from one site to the other; `far` are options of the
         follower alone."""
-        self.doors = {name: free_port() for name in ("a", "b", "far")}
+        self.follower_ports = {name: free_port() for name in ("a", "b", "far")}
         self.lines = {}
-        self.pair = Pair(directory, *options, own=lambda name: (self.door(name),), **how)
+        self.pair = Pair(directory, *options, own=lambda name: (self.listener(name),), **how)
         self.options = (*options, *far)
         if delay_s:
-            self.lines = {name: LongLine(self.doors[name], delay_s) for name in "ab"}
+            self.lines = {name: LongLine(self.follower_ports[name], delay_s) for name in "ab"}
         self.key = directory / "follower.key"
         self.key.touch(mode=0o600)
         self.key.write_bytes(
             subprocess.check_output([CTL, "pair", "key", "follower", self.pair.secret]))
         self.far = self.follower("far", "a", "b")
 
-    def door(self, name):
-        return f"--follower.listen=127.0.0.1:{self.doors[name]}"
+    def listener(self, name):
+        return f"--follower.listen=127.0.0.1:{self.follower_ports[name]}"
 
     def follower(self, name, *followed):
         """A former node of the pair has the secret, any other follower only the key."""
         proof = (f"--follower.key_file={self.key}" if name == "far"
                  else f"--replication.secret_file={self.pair.secret}")
-        ports = [self.lines[one].port if one in self.lines else self.doors[one]
+        ports = [self.lines[one].port if one in self.lines else self.follower_ports[one]
                  for one in followed]
         return Node(name, (*(f"--follower.of=127.0.0.1:{port}" for port in ports),
-                           proof, self.door(name), *long_timeouts(self.options), *self.options))
+                           proof, self.listener(name), *long_timeouts(self.options), *self.options))
 
     def report(self):
         """Returns the primary's status of the follower, or None if it has not connected yet."""

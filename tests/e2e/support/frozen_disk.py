@@ -92,18 +92,18 @@ def own_disks():
         def adopt(daemon):
             stack.enter_context(contextlib.closing(Disk())).adopt(daemon)
 
-        def move(one):
-            if not hasattr(one, "standby"):
-                adopt(one)
-                return one
-            one.await_sync()
-            adopt(one.standby)
-            one.await_sync()
-            one.switch_over(one.primary)
-            one.await_sync()
-            adopt(one.standby)
-            one.await_sync()
-            return one
+        def move(pair):
+            if not hasattr(pair, "standby"):
+                adopt(pair)
+                return pair
+            pair.await_sync()
+            adopt(pair.standby)
+            pair.await_sync()
+            pair.switch_over(pair.primary)
+            pair.await_sync()
+            adopt(pair.standby)
+            pair.await_sync()
+            return pair
 
         yield move
 

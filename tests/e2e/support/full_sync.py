@@ -21,12 +21,12 @@ def fill(one, queue_topic, count, size):
 
 def start_with_long_log(pair, bytes_per_s, *options, **how):
     """A pair whose standby has lost its disk while it was away; and a queue with its flow."""
-    one = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=2M",
-               f"--replication.full_sync_bytes_per_s={bytes_per_s}", *options, **how)
-    one.await_sync()
-    one.standby.await_text("this node is in sync")
-    one.standby.kill()
-    shutil.rmtree(one.standby.directory / "data")
-    filled = fill(one, "bulk", 6000, 1000)
-    one.until(lambda: forgotten(one.primary), "the log to be trimmed")
-    return one, filled
+    cluster = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=2M",
+                   f"--replication.full_sync_bytes_per_s={bytes_per_s}", *options, **how)
+    cluster.await_sync()
+    cluster.standby.await_text("this node is in sync")
+    cluster.standby.kill()
+    shutil.rmtree(cluster.standby.directory / "data")
+    filled = fill(cluster, "bulk", 6000, 1000)
+    cluster.until(lambda: forgotten(cluster.primary), "the log to be trimmed")
+    return cluster, filled

@@ -37,7 +37,7 @@ class Booted:
         return Client(self.port, version, self.host, login=self.login)
 
     def text(self):
-        return "\n".join(one.text() for one in self.nodes.values())
+        return "\n".join(node.text() for node in self.nodes.values())
 
 
 def commands_of(guide):

@@ -96,8 +96,8 @@ class Release:
         """Waits until the standby could take over, and Kubernetes knows it."""
         def is_healthy():
             reports = [self.status(host, "health") for host in self.cluster.nodes]
-            return (sorted(one.get("role", "") for one in reports) == ["primary", "standby"]
-                    and all(one["ready"] for one in reports))
+            return (sorted(report.get("role", "") for report in reports) == ["primary", "standby"]
+                    and all(report["ready"] for report in reports))
 
         wait_until(is_healthy, "a healthy pair", self.text, RECOVERY_TIMEOUT_S)
         self.kubectl("rollout", "status", "statefulset/mq", f"--timeout={RECOVERY_TIMEOUT_S}s")
@@ -138,7 +138,7 @@ class Release:
 
     def drain(self, host):
         self.kubectl("drain", host.name)
-        other = next(one for one in self.cluster.nodes if one is not host)
+        other = next(node for node in self.cluster.nodes if node is not host)
         refused = self.cluster.lan.call("kubectl", "drain", other.name, "--timeout=1s")
         assert "disruption budget" in refused.stderr, refused
         self.kubectl("uncordon", host.name, other.name)
@@ -166,7 +166,7 @@ class Release:
         self.cluster.power_on(host)
 
     def _await_serving_without(self, host):
-        other = next(one for one in self.cluster.nodes if one is not host)
+        other = next(node for node in self.cluster.nodes if node is not host)
         wait_until(lambda: self.status(other).get("failover", {}).get("role") == "solo"
                    and self.accepts_a_message(), f"{other.name} to serve alone", self.text)
 

@@ -34,8 +34,8 @@ def all_three(site):
 
 
 def _kill(victims, site):
-    for one in victims(site):
-        one.kill()
+    for victim in victims(site):
+        victim.kill()
 
 
 async def _revive(site):
@@ -127,7 +127,7 @@ async def kill_before_commit(load, site):
 
 async def _outage(load):
     """Lasts for a random time, and until the publishers have shown that they do not wait."""
-    await asyncio.sleep(load.dice.uniform(*OUTAGE_S))
+    await asyncio.sleep(load.rng.uniform(*OUTAGE_S))
     await load.traffic(len(load.publishers))
 
 
@@ -200,10 +200,10 @@ def deal(kafka, names, count, seed):
                 *(() if REAL else STANDIN_FAULTS)]
     if left_out := [name for name in names if name not in possible]:
         print(f"left out with this server: {', '.join(left_out)}")
-    dice, dealt = random.Random(seed), []
+    rng, dealt = random.Random(seed), []
     while len(dealt) < count:
         deck = [name for name in names if name in possible and not (dealt and name in ONLY_ONCE)]
-        dealt += dice.sample(deck, len(deck))
+        dealt += rng.sample(deck, len(deck))
     return dealt[:count]
 
 

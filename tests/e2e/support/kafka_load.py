@@ -151,8 +151,8 @@ class KafkaLoad(Load):
 
     async def _keep_writing(self):
         while not self.resting:
-            await self._write(self.dice.choice(WRITES), self.dice.randint(1, self.burst))
-            await asyncio.sleep(self.dice.random() * WRITE_PAUSE_S)
+            await self._write(self.rng.choice(WRITES), self.rng.randint(1, self.burst))
+            await asyncio.sleep(self.rng.random() * WRITE_PAUSE_S)
         self.writing = False
 
     async def _write(self, kind, count):

@@ -90,16 +90,16 @@ def move_sessions(daemon, mosquitto, sessions, messages=4):
             for n in range(messages):
                 sender.publish(f"to/{number}/{n}", f"{number} {n}", 1 + n % 2, 2)
     old.stop()
-    one = daemon()
-    one.stop()
+    broker = daemon()
+    broker.stop()
     conf = old.directory / "tandemq.conf"
-    conf.write_text(f"data.dir = {one.directory / 'data'}\n")
+    conf.write_text(f"data.dir = {broker.directory / 'data'}\n")
     done = subprocess.run([CTL, "import", "mosquitto", f"--db={old.directory / 'mosquitto.db'}",
                            f"--config={conf}"], capture_output=True)
     assert done.returncode == 0, done.stderr
-    one.start()
+    broker.start()
     for number in range(sessions):
-        with resume(one, wire.V5, f"s{number}") as client:
+        with resume(broker, wire.V5, f"s{number}") as client:
             for n in range(messages):
                 client.take(f"{number} {n}", topic=f"to/{number}/{n}", qos=1 + n % 2, dup=False)
             client.subscribe((f"state/{number}", 1))

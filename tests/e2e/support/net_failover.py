@@ -60,14 +60,14 @@ def fail_over(pair, harm, payload):
 
     with pair.connect("writer") as client:
         client.publish("hall/1", payload, qos=1, retain=True)
-    lost, heir = pair.primary, pair.standby
-    pair.until(lambda: heir.status()["failover"]["serves_if_peer_dies"], "a ready standby")
+    lost, successor = pair.primary, pair.standby
+    pair.until(lambda: successor.status()["failover"]["serves_if_peer_dies"], "a ready standby")
     began = time.monotonic()
     harm(lost)
     pair.await_served()
     gap = time.monotonic() - began
     pair.await_takeover()
-    pair.await_vip(heir)
+    pair.await_vip(successor)
     pair.as_client("reader", read)
     return gap
 

@@ -240,8 +240,8 @@ class Network:
         self._set_ports(host, networks, "up")
 
     def _set_ports(self, host, networks, state):
-        networks = networks or [one for one in NETWORKS if host in NETWORKS[one][1]]
-        self.ip("switch", *(f"link set {self.port(one, host)} {state}" for one in networks))
+        networks = networks or [network for network in NETWORKS if host in NETWORKS[network][1]]
+        self.ip("switch", *(f"link set {self.port(network, host)} {state}" for network in networks))
 
     def holders(self):
         """The nodes on which the virtual IP is configured."""

@@ -143,7 +143,7 @@ class Pair:
         `starts_itself` the nodes have replication.nodes, and nobody promotes one."""
         self.policy = policy
         self.tries_both = False
-        self._luck = random.Random(0)
+        self._rng = random.Random(0)
         self.secret = write_secret(directory / "secret")
         self.listen_ports = [free_port(), free_port()]
         reach = peer_ports(self.listen_ports) if peer_ports else self.listen_ports[::-1]
@@ -164,7 +164,7 @@ class Pair:
         """Where clients connect. Those that know both addresses try one of them."""
         if not self.tries_both:
             return self.primary.port
-        return self._luck.choice(self.nodes).port
+        return self._rng.choice(self.nodes).port
 
     @property
     def process(self):

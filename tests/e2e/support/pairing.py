@@ -26,15 +26,16 @@ def files_of(*machines):
     files, and the key that it creates when it first reads a password file, even an old one from its
     store."""
     files = {}
-    for one in machines:
-        sums = one.run("find", SETTINGS, "-type", "f", "-exec", "sha256sum", "{}", "+")
+    for machine in machines:
+        sums = machine.run("find", SETTINGS, "-type", "f", "-exec", "sha256sum", "{}", "+")
         hashes = {line[66:]: line[:12] for line in sums.splitlines()}
-        for line in one.run("find", SETTINGS, DATA, "(", "-path", f"{DATA}/store/*", "-o", "-path",
-                            f"{DATA}/timeline/*", "-o", "-path", f"{DATA}/roster", "-o", "-path",
-                            f"{DATA}/*.new", "-type", "f", "-o", "-name", "decoy.key", ")",
-                            "-prune", "-o", "-printf", "%p\t%M %u\n").splitlines():
+        for line in machine.run(
+                "find", SETTINGS, DATA, "(", "-path", f"{DATA}/store/*", "-o", "-path",
+                f"{DATA}/timeline/*", "-o", "-path", f"{DATA}/roster", "-o", "-path",
+                f"{DATA}/*.new", "-type", "f", "-o", "-name", "decoy.key", ")",
+                "-prune", "-o", "-printf", "%p\t%M %u\n").splitlines():
             path, about = line.split("\t")
-            files[f"{one.host}:{path}"] = f"{about} {hashes.get(path, '')}".strip()
+            files[f"{machine.host}:{path}"] = f"{about} {hashes.get(path, '')}".strip()
     return files
 
 

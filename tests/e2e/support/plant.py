@@ -265,7 +265,7 @@ class Plant:
         self.note(f"after {seconds} s")
 
     def boot(self):
-        in_parallel(Server.boot, [one for one in self.machines if not one.is_on()])
+        in_parallel(Server.boot, [machine for machine in self.machines if not machine.is_on()])
 
     def clone(self, node):
         """Boots a snapshot of a running node on the host `far`, with the address of that host."""
@@ -388,7 +388,8 @@ class Plant:
         return outage, missing, " ".join((*self.notes, self._stall())).strip()
 
     def text(self):
-        return self._stall() + "".join(f"\n--- {one}\n{one.text()}" for one in self.machines)
+        return self._stall() + "".join(f"\n--- {machine}\n{machine.text()}"
+                                       for machine in self.machines)
 
 
 def variants(unless=lambda **_: False, **choices):

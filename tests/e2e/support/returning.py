@@ -59,7 +59,8 @@ def publish_marker(node, **login):
 
 def await_all(node, subscribers, **login):
     payload = publish_marker(node, **login)
-    wait_until(lambda: all(one.has(payload) for one in subscribers), "all subscribers", node.text)
+    wait_until(lambda: all(subscriber.has(payload) for subscriber in subscribers),
+               "all subscribers", node.text)
 
 
 @contextlib.contextmanager

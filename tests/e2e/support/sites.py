@@ -167,7 +167,7 @@ class SitesLoad(Load):
         for publisher in self.publishers:
             publisher.waiting += publisher.topics
         await self._rest()  # A message that comes twice does so before the last one of its topic.
-        self.ledger.judge()
+        self.ledger.verify()
         wanted = {topic.name: topic.messages[-1].payload() for topic in self.retained}
         wanted = {name: payload for name, payload in wanted.items() if payload}
         for site in self.sites:
@@ -215,19 +215,20 @@ class TwoSites:
         await self.load.begin()
         row = []
         for _ in range(count):
-            row = row or self.load.dice.sample(self.kinds, len(self.kinds))
-            await self._fail_over(self.load.dice.choice(self.sites), row.pop())
+            row = row or self.load.rng.sample(self.kinds, len(self.kinds))
+            await self._fail_over(self.load.rng.choice(self.sites), row.pop())
         await self.load.settle()
 
     async def _fail_over(self, site, kind):
         load, pair, harm = self.load, site.pair, KINDS[kind]
         await load.until(lambda: is_well(pair), f"{site.name} to be well")
-        lost, heir = pair.primary, pair.standby
-        assert lost.leads(), load.story(f"{heir.name} has taken over by itself:\n{pair.text()}")
+        lost, successor = pair.primary, pair.standby
+        assert lost.leads(), \
+            load.story(f"{successor.name} has taken over by itself:\n{pair.text()}")
         await busy_moment(load)
         await asyncio.to_thread(harm.do, pair, lost)
-        await load.until(heir.leads, f"{heir.name} to lead after: {kind}")
-        pair.call_primary(heir)
+        await load.until(successor.leads, f"{successor.name} to lead after: {kind}")
+        pair.call_primary(successor)
         load.kills += 1
         began = load.age_s()
         await load.cross()

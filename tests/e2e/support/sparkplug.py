@@ -66,8 +66,8 @@ def aliased(value, name=None):
 def decode(payload):
     """Returns the metrics of a Payload, as encode() takes them."""
     metrics = [dict(_fields(value)) for number, value in _fields(payload) if number == METRICS]
-    return {one[NAME].decode(): bool(one[BOOLEAN_VALUE]) if BOOLEAN_VALUE in one
-            else one.get(LONG_VALUE) for one in metrics}
+    return {metric[NAME].decode(): bool(metric[BOOLEAN_VALUE]) if BOOLEAN_VALUE in metric
+            else metric.get(LONG_VALUE) for metric in metrics}
 
 
 def topic(kind, node, namespace=NAMESPACE):
@@ -140,7 +140,7 @@ class Host(Station):
         """Waits until the view equals the truth() of `nodes`, also after all messages that the
         broker has already sent."""
         def truth():
-            return {one.name: one.truth() for one in nodes}
+            return {node.name: node.truth() for node in nodes}
 
         def details():
             return f"view:  {sorted(self.view().items())}\ntruth: {sorted(truth().items())}"

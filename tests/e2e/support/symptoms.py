@@ -26,7 +26,8 @@ def find_lines(output, texts):
     " ... " stands for anything."""
     lines = [" ".join(line.split()) for line in output.splitlines()]
     patterns = [".*".join(map(re.escape, text.split(" ... "))) for text in texts]
-    found = [next((line for line in lines if re.search(one, line)), None) for one in patterns]
+    found = [next((line for line in lines if re.search(pattern, line)), None)
+             for pattern in patterns]
     return "" if None in found else " / ".join(dict.fromkeys(found))
 
 

@@ -55,7 +55,7 @@ class TlsClient(Client):
         return self.socket.session_reused
 
 
-class Door:
+class TlsListener:
     """A listener with TLS, its authority and its certificate."""
 
     def __init__(self, directory, **parameters):

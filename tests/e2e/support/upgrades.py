@@ -38,12 +38,13 @@ class Clients(threading.Thread):
 
 
 def await_in_sync(*nodes):
-    for one in nodes:
-        one.run("tandemqctl", "wait", "--in-sync", "--timeout=50s")
+    for node in nodes:
+        node.run("tandemqctl", "wait", "--in-sync", "--timeout=50s")
 
 
 def leader(*nodes):
-    [one] = [one for one in nodes if one.call("tandemqctl", "health", "--serving").returncode == 0]
+    [one] = [node for node in nodes
+             if node.call("tandemqctl", "health", "--serving").returncode == 0]
     return one
 
 

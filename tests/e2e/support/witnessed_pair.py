@@ -144,9 +144,9 @@ class WitnessedPair(NetPair):
     def fail_over(self, harm):
         """Harms the primary; the other node then serves all that was acknowledged."""
         self.write()
-        heir = self.standby
+        successor = self.standby
         harm(self.primary)
-        self.await_leader(heir)
+        self.await_leader(successor)
         self.check()
 
 

@@ -2,7 +2,7 @@
 #include "failover/witness/kubernetes_witness.hpp"
 
 #include "tests/failover/witness/witness_contract.hpp"
-#include "tests/outbound/kubernetes_lab.hpp"
+#include "tests/outbound/kubernetes_fixture.hpp"
 
 #include <memory>
 #include <string>
@@ -14,78 +14,78 @@ namespace tandemq {
 namespace {
 
 using namespace tests::contract;
-using tests::KubernetesLab;
+using tests::KubernetesFixture;
 using Methods = std::vector<std::string>;
 
 // A witness whose Lease has a record.
-struct Lab : WitnessDriver {
-  Lab() {
+struct Fixture : WitnessDriver {
+  Fixture() {
     entry = done(swap(*witness, 0, record_of("a", 1)));
     api.controls() = {};
   }
   WitnessOutcome swap_next() { return swap(*witness, entry.revision, record_of("a", 2)); }
 
-  KubernetesLab api{io, KubernetesLab::Api::stand_in};
+  KubernetesFixture api{io, KubernetesFixture::Api::stand_in};
   std::unique_ptr<Witness> witness =
-      make_kubernetes_witness(io, api.access("node"), "mq", KubernetesLab::kTimeout);
+      make_kubernetes_witness(io, api.access("node"), "mq", KubernetesFixture::kTimeout);
   WitnessEntry entry;
 };
 
 }  // namespace
 
 TEST_CASE("a read and a swap of the Lease take one request each, on the kept connection") {
-  Lab lab;
-  CHECK(done(lab.read(*lab.witness)) == lab.entry);
-  CHECK(done(lab.swap_next()).record == record_of("a", 2));
-  CHECK(lab.api.controls().methods == Methods{"GET", "PUT"});
-  CHECK(lab.api.controls().connections == 0);
+  Fixture fixture;
+  CHECK(done(fixture.read(*fixture.witness)) == fixture.entry);
+  CHECK(done(fixture.swap_next()).record == record_of("a", 2));
+  CHECK(fixture.api.controls().methods == Methods{"GET", "PUT"});
+  CHECK(fixture.api.controls().connections == 0);
 }
 
 TEST_CASE("a swap of the Lease whose response was lost is done, and no conflict") {
-  Lab lab;
-  lab.api.controls().lost_responses = 1;
-  const WitnessEntry swapped = done(lab.swap_next());
+  Fixture fixture;
+  fixture.api.controls().lost_responses = 1;
+  const WitnessEntry swapped = done(fixture.swap_next());
   CHECK(swapped.record == record_of("a", 2));
-  CHECK(lab.api.controls().methods == Methods{"PUT", "PUT", "GET"});
-  CHECK(done(lab.read(*lab.witness)) == swapped);
+  CHECK(fixture.api.controls().methods == Methods{"PUT", "PUT", "GET"});
+  CHECK(done(fixture.read(*fixture.witness)) == swapped);
 }
 
 TEST_CASE("a swap outlasts a few foreign changes of the Lease, and reports endless ones") {
-  Lab lab;
-  lab.api.controls().rival_writes = 1'000;
-  CHECK(why_of(lab.swap_next()).ends_with("another program keeps changing it"));
-  lab.api.controls().rival_writes = 3;
-  CHECK(done(lab.swap_next()).record == record_of("a", 2));
+  Fixture fixture;
+  fixture.api.controls().rival_writes = 1'000;
+  CHECK(why_of(fixture.swap_next()).ends_with("another program keeps changing it"));
+  fixture.api.controls().rival_writes = 3;
+  CHECK(done(fixture.swap_next()).record == record_of("a", 2));
 }
 
 TEST_CASE("an error of the Kubernetes API is unknown, and never a missing record") {
-  Lab lab;
+  Fixture fixture;
   for (const int status : {200, 401, 403, 404, 429, 500}) {
     CAPTURE(status);
-    lab.api.controls().status = status;
-    for (const WitnessOutcome& outcome : {lab.read(*lab.witness), lab.swap_next()}) {
+    fixture.api.controls().status = status;
+    for (const WitnessOutcome& outcome : {fixture.read(*fixture.witness), fixture.swap_next()}) {
       CHECK(contains(why_of(outcome), " the Lease iot/mq: "));
       CHECK(std::get<WitnessUnknown>(outcome).api_fault.has_value());
       CHECK_FALSE(std::get<WitnessUnknown>(outcome).full);
     }
   }
   // After a failed write, one read proves that writing works again.
-  lab.api.controls() = {};
-  for (int i = 0; i < 2; ++i) CHECK(done(lab.read(*lab.witness)) == lab.entry);
-  CHECK(lab.api.controls().methods == Methods{"GET", "dry PUT", "GET"});
+  fixture.api.controls() = {};
+  for (int i = 0; i < 2; ++i) CHECK(done(fixture.read(*fixture.witness)) == fixture.entry);
+  CHECK(fixture.api.controls().methods == Methods{"GET", "dry PUT", "GET"});
 }
 
 TEST_CASE("a callback may destroy the witness of a Lease, which then reports nothing more") {
-  Lab lab;
+  Fixture fixture;
   int calls = 0;
   for (int i = 0; i < 3; ++i) {
-    lab.witness->read([&](const WitnessOutcome&) {
+    fixture.witness->read([&](const WitnessOutcome&) {
       ++calls;
-      lab.witness.reset();
+      fixture.witness.reset();
     });
   }
-  lab.run_until([&] { return calls == 1; });
-  CHECK(lab.api.text(KubernetesRequest::Kind::lease, "/spec/holderIdentity") == "a");
+  fixture.run_until([&] { return calls == 1; });
+  CHECK(fixture.api.text(KubernetesRequest::Kind::lease, "/spec/holderIdentity") == "a");
   CHECK(calls == 1);
 }
 

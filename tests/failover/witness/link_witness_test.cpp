@@ -20,8 +20,8 @@ namespace {
 
 using namespace tests::contract;
 
-struct LinkLab : WitnessDriver {
-  LinkLab() {
+struct LinkFixture : WitnessDriver {
+  LinkFixture() {
     give_key("east", {"secret"});
     start();
   }
@@ -52,78 +52,80 @@ struct LinkLab : WitnessDriver {
 }  // namespace
 
 TEST_CASE("the built-in witness keeps the contract of a witness") {
-  LinkLab lab;
-  const auto a = lab.node();
-  const auto b = lab.node();
+  LinkFixture fixture;
+  const auto a = fixture.node();
+  const auto b = fixture.node();
   SUBCASE("swaps") {
-    check_swaps(lab, *a, *b);
+    check_swaps(fixture, *a, *b);
   }
   SUBCASE("races") {
-    check_races(lab, *a, *b);
+    check_races(fixture, *a, *b);
   }
   SUBCASE("removals") {
-    check_removals(lab, *a);
+    check_removals(fixture, *a);
   }
 }
 
 TEST_CASE("a pair reaches only its own record at the built-in witness") {
-  LinkLab lab;
-  const WitnessEntry east = lab.first_record();
-  lab.give_key("west", {"other"});
-  const auto west = lab.node("west", {"other"});
-  CHECK(done(lab.swap(*west, 0, record_of("c", 7))).record == record_of("c", 7));
+  LinkFixture fixture;
+  const WitnessEntry east = fixture.first_record();
+  fixture.give_key("west", {"other"});
+  const auto west = fixture.node("west", {"other"});
+  CHECK(done(fixture.swap(*west, 0, record_of("c", 7))).record == record_of("c", 7));
   for (const char* const pair : {"east", "unknown", "./west"})
-    CHECK(contains(why_of(lab.read(*lab.node(pair, {"other"}))), "does not accept the key"));
-  CHECK(contains(lab.log, "has not proved that it has the key of the pair east"));
-  CHECK(done(lab.read(*lab.node())) == east);
+    CHECK(
+        contains(why_of(fixture.read(*fixture.node(pair, {"other"}))), "does not accept the key"));
+  CHECK(contains(fixture.log, "has not proved that it has the key of the pair east"));
+  CHECK(done(fixture.read(*fixture.node())) == east);
 }
 
 TEST_CASE("the built-in witness works while the pair changes its secret") {
-  LinkLab lab;
-  const auto both = lab.node("east", {"new", "secret"});
-  CHECK(contains(why_of(lab.read(*both)), "does not accept the key"));
-  CHECK(done(lab.read(*both)) == WitnessEntry{});
-  lab.give_key("east", {"new", "secret"});
+  LinkFixture fixture;
+  const auto both = fixture.node("east", {"new", "secret"});
+  CHECK(contains(why_of(fixture.read(*both)), "does not accept the key"));
+  CHECK(done(fixture.read(*both)) == WitnessEntry{});
+  fixture.give_key("east", {"new", "secret"});
   for (const char* const secret : {"new", "secret"})
-    CHECK(done(lab.read(*lab.node("east", {secret}))) == WitnessEntry{});
+    CHECK(done(fixture.read(*fixture.node("east", {secret}))) == WitnessEntry{});
 }
 
 TEST_CASE("a restarted witness has its record, and a reinstalled one repeats no revision") {
-  LinkLab lab;
-  const WitnessEntry before = lab.first_record();
-  lab.server.reset();
-  const auto node = lab.node();
-  CHECK(contains(why_of(lab.read(*node)), "the connection is refused"));
-  lab.start();
-  CHECK(done(lab.read(*node)) == before);
+  LinkFixture fixture;
+  const WitnessEntry before = fixture.first_record();
+  fixture.server.reset();
+  const auto node = fixture.node();
+  CHECK(contains(why_of(fixture.read(*node)), "the connection is refused"));
+  fixture.start();
+  CHECK(done(fixture.read(*node)) == before);
 
-  lab.server.reset();
-  std::filesystem::remove_all(lab.directory.path() + "/witness");
-  lab.start();
-  const WitnessEntry after = lab.first_record();
-  CHECK(conflict(lab.swap(*lab.node(), before.revision, record_of("b", 2))) == after);
+  fixture.server.reset();
+  std::filesystem::remove_all(fixture.directory.path() + "/witness");
+  fixture.start();
+  const WitnessEntry after = fixture.first_record();
+  CHECK(conflict(fixture.swap(*fixture.node(), before.revision, record_of("b", 2))) == after);
 }
 
 TEST_CASE("the built-in witness reports a damaged record, and treats it as lost") {
-  LinkLab lab;
-  const WitnessEntry before = lab.first_record();
-  std::string bytes = read_file(lab.file).value();
+  LinkFixture fixture;
+  const WitnessEntry before = fixture.first_record();
+  std::string bytes = read_file(fixture.file).value();
   bytes.replace(bytes.find("\"a\""), 3, "\"b\"");
-  REQUIRE(replace_file(lab.file, bytes));
-  CHECK(conflict(lab.swap(*lab.node(), before.revision, record_of("b", 2))) == WitnessEntry{});
-  CHECK(contains(lab.log, "east.record' is damaged"));
-  CHECK(read_file(lab.file + ".damaged") == bytes);
+  REQUIRE(replace_file(fixture.file, bytes));
+  CHECK(conflict(fixture.swap(*fixture.node(), before.revision, record_of("b", 2))) ==
+        WitnessEntry{});
+  CHECK(contains(fixture.log, "east.record' is damaged"));
+  CHECK(read_file(fixture.file + ".damaged") == bytes);
 }
 
 TEST_CASE("the built-in witness treats an unreadable record as lost, and tells the nodes") {
-  LinkLab lab;
-  lab.first_record();
-  std::filesystem::remove(lab.file);
-  std::filesystem::create_directory(lab.file);
-  const auto node = lab.node();
-  CHECK(done(lab.read(*node)) == WitnessEntry{});
-  CHECK(contains(lab.log, "east.record' cannot be read"));
-  CHECK(done(lab.swap(*node, 0, record_of("a", 1))).record == record_of("a", 1));
+  LinkFixture fixture;
+  fixture.first_record();
+  std::filesystem::remove(fixture.file);
+  std::filesystem::create_directory(fixture.file);
+  const auto node = fixture.node();
+  CHECK(done(fixture.read(*node)) == WitnessEntry{});
+  CHECK(contains(fixture.log, "east.record' cannot be read"));
+  CHECK(done(fixture.swap(*node, 0, record_of("a", 1))).record == record_of("a", 1));
   CHECK(contains(node->warning(), "Check its disk"));
 }
 
@@ -143,17 +145,18 @@ TEST_CASE("the built-in witness keeps its record while it can open no file") {
 }
 
 TEST_CASE("a built-in witness that cannot write refuses reads too, until its disk works") {
-  LinkLab lab;
-  const WitnessEntry before = lab.first_record();
-  const auto node = lab.node();
-  const std::vector<std::string> obstacles = {lab.file + ".new",
-                                              lab.directory.path() + "/witness/probe.new"};
+  LinkFixture fixture;
+  const WitnessEntry before = fixture.first_record();
+  const auto node = fixture.node();
+  const std::vector<std::string> obstacles = {fixture.file + ".new",
+                                              fixture.directory.path() + "/witness/probe.new"};
   for (const std::string& path : obstacles) std::filesystem::create_directory(path);
-  CHECK(contains(why_of(lab.swap(*node, before.revision, record_of("b", 2))), "accepts no writes"));
-  CHECK(contains(why_of(lab.read(*node)), "accepts no writes"));
+  CHECK(contains(why_of(fixture.swap(*node, before.revision, record_of("b", 2))),
+                 "accepts no writes"));
+  CHECK(contains(why_of(fixture.read(*node)), "accepts no writes"));
   for (const std::string& path : obstacles) std::filesystem::remove(path);
-  lab.run_until([&] { return contains(lab.log, "accepts writes again"); });
-  CHECK(done(lab.read(*node)) == before);
+  fixture.run_until([&] { return contains(fixture.log, "accepts writes again"); });
+  CHECK(done(fixture.read(*node)) == before);
 }
 
 TEST_CASE("the built-in witness reports a slow write with each response") {
@@ -169,13 +172,13 @@ TEST_CASE("the built-in witness reports a slow write with each response") {
 }
 
 TEST_CASE("a request to a silent built-in witness ends as unknown") {
-  LinkLab lab;
+  LinkFixture fixture;
   std::vector<asio::ip::tcp::socket> sockets;
-  PeerListener silent(lab.io,
+  PeerListener silent(fixture.io,
                       [&](asio::ip::tcp::socket one) { sockets.push_back(std::move(one)); });
   REQUIRE(silent.open("127.0.0.1:0"));
-  lab.endpoint = "127.0.0.1:" + std::to_string(silent.port());
-  CHECK(contains(why_of(lab.read(*lab.node("east", {"secret"}, 100ms))), lab.endpoint));
+  fixture.endpoint = "127.0.0.1:" + std::to_string(silent.port());
+  CHECK(contains(why_of(fixture.read(*fixture.node("east", {"secret"}, 100ms))), fixture.endpoint));
 }
 
 }  // namespace tandemq

@@ -14,7 +14,7 @@ WitnessRecord record_of(const std::string& node, std::uint64_t counter) {
 }
 
 // Nodes a and b, and what they have heard.
-struct Lab {
+struct Fixture {
   void swap(Witness& by, std::uint64_t revision, const WitnessRecord& record) {
     by.swap(revision, record, [this](WitnessOutcome outcome) { heard.push_back(outcome); });
   }
@@ -35,131 +35,131 @@ struct Lab {
 }  // namespace
 
 TEST_CASE("a memory witness answers nobody before it is delivered") {
-  Lab lab;
-  lab.read(*lab.a);
-  CHECK(lab.heard.empty());
-  lab.witness.deliver();
-  REQUIRE(lab.last_is<WitnessDone>());
-  CHECK(std::get<WitnessDone>(lab.heard.back()).entry == WitnessEntry{});
-  lab.witness.deliver();
-  CHECK(lab.heard.size() == 1);
+  Fixture fixture;
+  fixture.read(*fixture.a);
+  CHECK(fixture.heard.empty());
+  fixture.witness.deliver();
+  REQUIRE(fixture.last_is<WitnessDone>());
+  CHECK(std::get<WitnessDone>(fixture.heard.back()).entry == WitnessEntry{});
+  fixture.witness.deliver();
+  CHECK(fixture.heard.size() == 1);
 }
 
 TEST_CASE("of two swaps at one revision the first to arrive is done, the other meets it") {
-  Lab lab;
-  lab.swap(*lab.a, 0, record_of("a", 1));
-  lab.swap(*lab.b, 0, record_of("b", 2));
-  lab.witness.deliver("b");
-  REQUIRE(lab.last_is<WitnessDone>());
-  lab.witness.deliver("a");
-  REQUIRE(lab.last_is<WitnessConflict>());
-  CHECK(std::get<WitnessConflict>(lab.heard.back()).entry == lab.witness.entry());
-  CHECK(lab.witness.entry().record == record_of("b", 2));
+  Fixture fixture;
+  fixture.swap(*fixture.a, 0, record_of("a", 1));
+  fixture.swap(*fixture.b, 0, record_of("b", 2));
+  fixture.witness.deliver("b");
+  REQUIRE(fixture.last_is<WitnessDone>());
+  fixture.witness.deliver("a");
+  REQUIRE(fixture.last_is<WitnessConflict>());
+  CHECK(std::get<WitnessConflict>(fixture.heard.back()).entry == fixture.witness.entry());
+  CHECK(fixture.witness.entry().record == record_of("b", 2));
 }
 
 TEST_CASE("a swap at an old revision changes nothing") {
-  Lab lab;
-  lab.swap(*lab.a, 0, record_of("a", 1));
-  lab.swap(*lab.a, 1, record_of("a", 2));
-  lab.swap(*lab.a, 1, record_of("a", 3));
-  lab.witness.deliver();
-  CHECK(lab.last_is<WitnessConflict>());
-  CHECK(lab.witness.entry().revision == 2);
-  CHECK(lab.witness.entry().record == record_of("a", 2));
+  Fixture fixture;
+  fixture.swap(*fixture.a, 0, record_of("a", 1));
+  fixture.swap(*fixture.a, 1, record_of("a", 2));
+  fixture.swap(*fixture.a, 1, record_of("a", 3));
+  fixture.witness.deliver();
+  CHECK(fixture.last_is<WitnessConflict>());
+  CHECK(fixture.witness.entry().revision == 2);
+  CHECK(fixture.witness.entry().record == record_of("a", 2));
 }
 
 TEST_CASE("a swap that timed out on its way still arrives, unless another one was done") {
   for (const bool fenced : {false, true}) {
     CAPTURE(fenced);
-    Lab lab;
-    lab.swap(*lab.a, 0, record_of("a", 1));
-    lab.witness.time_out("a");
-    CHECK(lab.last_is<WitnessUnknown>());
-    CHECK(lab.heard.size() == 1);
-    CHECK_FALSE(lab.witness.entry().record.has_value());
-    if (fenced) lab.swap(*lab.b, 0, record_of("b", 1));
-    lab.witness.deliver("b");
-    lab.witness.deliver("a");
-    CHECK(lab.witness.entry().record == record_of(fenced ? "b" : "a", 1));
-    CHECK(lab.heard.size() == (fenced ? 2 : 1));
+    Fixture fixture;
+    fixture.swap(*fixture.a, 0, record_of("a", 1));
+    fixture.witness.time_out("a");
+    CHECK(fixture.last_is<WitnessUnknown>());
+    CHECK(fixture.heard.size() == 1);
+    CHECK_FALSE(fixture.witness.entry().record.has_value());
+    if (fenced) fixture.swap(*fixture.b, 0, record_of("b", 1));
+    fixture.witness.deliver("b");
+    fixture.witness.deliver("a");
+    CHECK(fixture.witness.entry().record == record_of(fenced ? "b" : "a", 1));
+    CHECK(fixture.heard.size() == (fenced ? 2 : 1));
   }
 }
 
 TEST_CASE("a swap whose answer was lost is done all the same") {
-  Lab lab;
-  lab.swap(*lab.a, 0, record_of("a", 1));
-  lab.witness.arrive("a");
-  lab.witness.set_reachable("a", false);
-  lab.witness.answer("a");
-  CHECK(lab.last_is<WitnessUnknown>());
-  CHECK(lab.witness.entry().record == record_of("a", 1));
+  Fixture fixture;
+  fixture.swap(*fixture.a, 0, record_of("a", 1));
+  fixture.witness.arrive("a");
+  fixture.witness.set_reachable("a", false);
+  fixture.witness.answer("a");
+  CHECK(fixture.last_is<WitnessUnknown>());
+  CHECK(fixture.witness.entry().record == record_of("a", 1));
 }
 
 TEST_CASE("what an unreachable node asks never arrives, not even after the heal") {
-  Lab lab;
-  lab.witness.set_reachable("a", false);
-  lab.swap(*lab.a, 0, record_of("a", 1));
-  lab.swap(*lab.b, 0, record_of("b", 1));
-  lab.witness.set_reachable("a", true);
-  lab.witness.deliver("a");
-  CHECK(lab.last_is<WitnessUnknown>());
-  lab.witness.deliver();
-  CHECK(lab.last_is<WitnessDone>());
-  CHECK(lab.witness.entry().record == record_of("b", 1));
+  Fixture fixture;
+  fixture.witness.set_reachable("a", false);
+  fixture.swap(*fixture.a, 0, record_of("a", 1));
+  fixture.swap(*fixture.b, 0, record_of("b", 1));
+  fixture.witness.set_reachable("a", true);
+  fixture.witness.deliver("a");
+  CHECK(fixture.last_is<WitnessUnknown>());
+  fixture.witness.deliver();
+  CHECK(fixture.last_is<WitnessDone>());
+  CHECK(fixture.witness.entry().record == record_of("b", 1));
 }
 
 TEST_CASE("a stalled witness answers when it goes on") {
-  Lab lab;
-  lab.witness.set_stalled(true);
-  lab.swap(*lab.a, 0, record_of("a", 1));
-  lab.witness.deliver();
-  CHECK(lab.heard.empty());
-  lab.witness.set_stalled(false);
-  lab.witness.deliver();
-  CHECK(lab.last_is<WitnessDone>());
+  Fixture fixture;
+  fixture.witness.set_stalled(true);
+  fixture.swap(*fixture.a, 0, record_of("a", 1));
+  fixture.witness.deliver();
+  CHECK(fixture.heard.empty());
+  fixture.witness.set_stalled(false);
+  fixture.witness.deliver();
+  CHECK(fixture.last_is<WitnessDone>());
 }
 
 TEST_CASE("a witness that lost its data has no key, and its revisions begin again") {
-  Lab lab;
-  lab.swap(*lab.a, 0, record_of("a", 1));
-  lab.witness.deliver();
-  lab.witness.lose_data();
-  lab.swap(*lab.a, 1, record_of("a", 2));
-  lab.witness.deliver();
-  REQUIRE(lab.last_is<WitnessConflict>());
-  CHECK(std::get<WitnessConflict>(lab.heard.back()).entry == WitnessEntry{});
-  lab.swap(*lab.b, 0, record_of("b", 1));
-  lab.witness.deliver();
-  CHECK(lab.witness.entry().revision == 1);
+  Fixture fixture;
+  fixture.swap(*fixture.a, 0, record_of("a", 1));
+  fixture.witness.deliver();
+  fixture.witness.lose_data();
+  fixture.swap(*fixture.a, 1, record_of("a", 2));
+  fixture.witness.deliver();
+  REQUIRE(fixture.last_is<WitnessConflict>());
+  CHECK(std::get<WitnessConflict>(fixture.heard.back()).entry == WitnessEntry{});
+  fixture.swap(*fixture.b, 0, record_of("b", 1));
+  fixture.witness.deliver();
+  CHECK(fixture.witness.entry().revision == 1);
 }
 
 TEST_CASE("a node that lets go of its way hears no more, and what it sent still arrives") {
-  Lab lab;
-  lab.swap(*lab.a, 0, record_of("a", 1));
-  lab.read(*lab.a);
-  lab.a.reset();
-  lab.witness.deliver();
-  CHECK(lab.heard.empty());
-  CHECK(lab.witness.entry().record == record_of("a", 1));
+  Fixture fixture;
+  fixture.swap(*fixture.a, 0, record_of("a", 1));
+  fixture.read(*fixture.a);
+  fixture.a.reset();
+  fixture.witness.deliver();
+  CHECK(fixture.heard.empty());
+  CHECK(fixture.witness.entry().record == record_of("a", 1));
 }
 
 TEST_CASE("a callback may ask anew, and may let go of its way") {
-  Lab lab;
+  Fixture fixture;
   int answers = 0;
-  lab.a->read([&](const WitnessOutcome&) {
+  fixture.a->read([&](const WitnessOutcome&) {
     ++answers;
-    lab.read(*lab.a);
+    fixture.read(*fixture.a);
   });
-  lab.witness.deliver();
+  fixture.witness.deliver();
   CHECK(answers == 1);
-  CHECK(lab.heard.empty());
-  lab.witness.deliver();
-  CHECK(lab.heard.size() == 1);
+  CHECK(fixture.heard.empty());
+  fixture.witness.deliver();
+  CHECK(fixture.heard.size() == 1);
 
-  lab.a->read([&](const WitnessOutcome&) { lab.a.reset(); });
-  lab.read(*lab.a);
-  lab.witness.deliver();
-  CHECK(lab.heard.size() == 1);
+  fixture.a->read([&](const WitnessOutcome&) { fixture.a.reset(); });
+  fixture.read(*fixture.a);
+  fixture.witness.deliver();
+  CHECK(fixture.heard.size() == 1);
 }
 
 }  // namespace tandemq

@@ -75,38 +75,38 @@ inline bool contains(const std::string& text, const std::string& part) {
 }
 
 // Checks that a record is created once, and swapped at its revision only.
-inline void check_swaps(WitnessDriver& lab, Witness& a, Witness& b) {
-  CHECK(done(lab.read(a)) == WitnessEntry{});
+inline void check_swaps(WitnessDriver& fixture, Witness& a, Witness& b) {
+  CHECK(done(fixture.read(a)) == WitnessEntry{});
 
-  const WitnessEntry created = done(lab.swap(a, 0, record_of("a", 1)));
+  const WitnessEntry created = done(fixture.swap(a, 0, record_of("a", 1)));
   CHECK(created.record == record_of("a", 1));
   CHECK(created.revision > 0);
-  CHECK(done(lab.read(b)) == created);
-  CHECK(conflict(lab.swap(b, 0, record_of("b", 1))) == created);
+  CHECK(done(fixture.read(b)) == created);
+  CHECK(conflict(fixture.swap(b, 0, record_of("b", 1))) == created);
 
-  const WitnessEntry swapped = done(lab.swap(b, created.revision, record_of("b", 2)));
+  const WitnessEntry swapped = done(fixture.swap(b, created.revision, record_of("b", 2)));
   CHECK(swapped.revision != created.revision);
-  CHECK(conflict(lab.swap(a, created.revision, record_of("a", 3))) == swapped);
-  CHECK(conflict(lab.swap(a, swapped.revision + 1, record_of("a", 3))) == swapped);
+  CHECK(conflict(fixture.swap(a, created.revision, record_of("a", 3))) == swapped);
+  CHECK(conflict(fixture.swap(a, swapped.revision + 1, record_of("a", 3))) == swapped);
   // Without a request whose answer was lost, the same record is somebody else's.
-  CHECK(conflict(lab.swap(a, created.revision, record_of("b", 2))) == swapped);
-  CHECK(done(lab.read(a)) == swapped);
-  CHECK(conflict(lab.swap(a, kNoRevision, record_of("a", 3))) == swapped);
+  CHECK(conflict(fixture.swap(a, created.revision, record_of("b", 2))) == swapped);
+  CHECK(done(fixture.read(a)) == swapped);
+  CHECK(conflict(fixture.swap(a, kNoRevision, record_of("a", 3))) == swapped);
 
   // Even a swap that writes the stored record ends the chances of all earlier ones.
-  const WitnessEntry again = done(lab.swap(a, swapped.revision, *swapped.record));
-  CHECK(conflict(lab.swap(b, swapped.revision, record_of("b", 3))) == again);
+  const WitnessEntry again = done(fixture.swap(a, swapped.revision, *swapped.record));
+  CHECK(conflict(fixture.swap(b, swapped.revision, record_of("b", 3))) == again);
 }
 
 // Checks that exactly one of two simultaneous swaps wins.
-inline void check_races(WitnessDriver& lab, Witness& a, Witness& b) {
+inline void check_races(WitnessDriver& fixture, Witness& a, Witness& b) {
   std::uint64_t revision = 0;
   for (std::uint64_t round = 1; round <= 50; ++round) {
     std::vector<WitnessOutcome> outcomes;
     const auto listen = [&](WitnessOutcome outcome) { outcomes.push_back(std::move(outcome)); };
     a.swap(revision, record_of("a", round), listen);
     b.swap(revision, record_of("b", round), listen);
-    lab.run_until([&] { return outcomes.size() == 2; });
+    fixture.run_until([&] { return outcomes.size() == 2; });
     const bool first_won = std::holds_alternative<WitnessDone>(outcomes[0]);
     const WitnessEntry won = done(outcomes[first_won ? 0 : 1]);
     REQUIRE(conflict(outcomes[first_won ? 1 : 0]) == won);
@@ -115,18 +115,18 @@ inline void check_races(WitnessDriver& lab, Witness& a, Witness& b) {
 }
 
 // Checks that remove_key() leaves the primary alone, or lets its heir lead.
-inline void check_removals(WitnessDriver& lab, Witness& witness) {
+inline void check_removals(WitnessDriver& fixture, Witness& witness) {
   WitnessRecord pair = record_of("a", 1);
   pair.insync.push_back({"b", 2, "boot"});
   WitnessEntry entry;
   for (const WitnessKey key : {WitnessKey::heir, WitnessKey::primary}) {
-    const std::uint64_t revision = done(lab.swap(witness, entry.revision, pair)).revision;
+    const std::uint64_t revision = done(fixture.swap(witness, entry.revision, pair)).revision;
     const auto remove = [&](Witness::Callback callback) {
       witness.remove_key(revision, key, std::move(callback));
     };
-    entry = done(lab.outcome_of(remove));
+    entry = done(fixture.outcome_of(remove));
     CHECK(entry.record == without(key, pair));
-    CHECK(conflict(lab.outcome_of(remove)) == entry);
+    CHECK(conflict(fixture.outcome_of(remove)) == entry);
   }
 }
 

@@ -1,10 +1,10 @@
 #include "failover/witness/witness_facts.hpp"
 
-#include "tests/failover/witness/witness_lab.hpp"
+#include "tests/failover/witness/witness_fixture.hpp"
 
 using namespace tandemq;
 using namespace tandemq::failover;
-using Lab = tests::WitnessLab;
+using Fixture = tests::WitnessFixture;
 
 namespace {
 
@@ -18,87 +18,87 @@ Eligibility in_sync(Term term) {
 }  // namespace
 
 TEST_CASE("what the record means: who may claim, who is left out, since when it stands still") {
-  Lab lab;
-  lab.make_pair();
+  Fixture fixture;
+  fixture.make_pair();
   const Eligibility kept = in_sync(Term{1, 1});
-  WitnessFacts seen = witness_facts(lab.b.protocol, kept, 2, lab.now);
+  WitnessFacts seen = witness_facts(fixture.b.protocol, kept, 2, fixture.now);
   CHECK(seen.responds);
   CHECK(seen.may_claim);
   CHECK_FALSE(seen.left_out);
   CHECK_FALSE(seen.own);
   const Instant since = seen.unchanged_since;
-  lab.pass(2'000ms);
-  lab.talk(lab.b);
-  seen = witness_facts(lab.b.protocol, kept, 2, lab.now);
+  fixture.pass(2'000ms);
+  fixture.talk(fixture.b);
+  seen = witness_facts(fixture.b.protocol, kept, 2, fixture.now);
   CHECK(seen.unchanged_since == since);
-  CHECK(witness_facts(lab.a.protocol, kept, 1, lab.now).own);
+  CHECK(witness_facts(fixture.a.protocol, kept, 1, fixture.now).own);
 
   Eligibility part = kept;
   part.complete = false;
-  CHECK_FALSE(witness_facts(lab.b.protocol, part, 2, lab.now).may_claim);
-  lab.a.protocol.alone();
-  lab.talk(lab.a);
-  lab.pass(1'000ms);
-  lab.talk(lab.b);
-  seen = witness_facts(lab.b.protocol, kept, 2, lab.now);
+  CHECK_FALSE(witness_facts(fixture.b.protocol, part, 2, fixture.now).may_claim);
+  fixture.a.protocol.alone();
+  fixture.talk(fixture.a);
+  fixture.pass(1'000ms);
+  fixture.talk(fixture.b);
+  seen = witness_facts(fixture.b.protocol, kept, 2, fixture.now);
   CHECK(seen.left_out);
   CHECK_FALSE(seen.may_claim);
 }
 
 TEST_CASE("a node whose data are older than the record may not claim by its name") {
-  Lab lab;
-  lab.make_pair();
-  CHECK_FALSE(witness_facts(lab.b.protocol, in_sync(Term{}), 2, lab.now).may_claim);
-  CHECK_FALSE(witness_facts(lab.a.protocol, in_sync(Term{}), 1, lab.now).may_claim);
-  CHECK(witness_facts(lab.a.protocol, in_sync(Term{1, 1}), 1, lab.now).may_claim);
+  Fixture fixture;
+  fixture.make_pair();
+  CHECK_FALSE(witness_facts(fixture.b.protocol, in_sync(Term{}), 2, fixture.now).may_claim);
+  CHECK_FALSE(witness_facts(fixture.a.protocol, in_sync(Term{}), 1, fixture.now).may_claim);
+  CHECK(witness_facts(fixture.a.protocol, in_sync(Term{1, 1}), 1, fixture.now).may_claim);
 }
 
 TEST_CASE("a primary that has released waits for its standby, and not if it has none") {
-  Lab lab;
-  lab.make_pair();
-  lab.a.protocol.release();
-  lab.talk(lab.a);
-  lab.pass(1'000ms);
-  lab.talk(lab.b);
+  Fixture fixture;
+  fixture.make_pair();
+  fixture.a.protocol.release();
+  fixture.talk(fixture.a);
+  fixture.pass(1'000ms);
+  fixture.talk(fixture.b);
   const Eligibility kept = in_sync(Term{1, 1});
-  CHECK(witness_facts(lab.b.protocol, kept, 2, lab.now).released);
-  CHECK_FALSE(witness_facts(lab.a.protocol, kept, 1, lab.now).own);
+  CHECK(witness_facts(fixture.b.protocol, kept, 2, fixture.now).released);
+  CHECK_FALSE(witness_facts(fixture.a.protocol, kept, 1, fixture.now).own);
 }
 
 TEST_CASE(
     "both that are in sync are here after both were rebooted: the one with no less may lead") {
-  Lab lab;
-  lab.make_pair();
+  Fixture fixture;
+  fixture.make_pair();
   WitnessProtocol again({"a", 3, "another boot"}, ReplicationMode::written);
-  again.on_outcome(WitnessDone{lab.witness.entry()}, lab.now);
+  again.on_outcome(WitnessDone{fixture.witness.entry()}, fixture.now);
   Eligibility eligibility = in_sync(Term{1, 1});
-  CHECK_FALSE(witness_facts(again, eligibility, 1, lab.now).may_claim);
+  CHECK_FALSE(witness_facts(again, eligibility, 1, fixture.now).may_claim);
   eligibility.peer_end = eligibility.end;
-  CHECK(witness_facts(again, eligibility, 1, lab.now).may_claim);
+  CHECK(witness_facts(again, eligibility, 1, fixture.now).may_claim);
   eligibility.peer_end->lsn += 1;
-  CHECK_FALSE(witness_facts(again, eligibility, 1, lab.now).may_claim);
+  CHECK_FALSE(witness_facts(again, eligibility, 1, fixture.now).may_claim);
 }
 
 TEST_CASE("the record lets no damaged node claim, and need not list the node that replaces one") {
-  Lab lab;
-  lab.make_pair();
-  lab.a.protocol.alone();
-  lab.talk(lab.a);
-  lab.pass(1'000ms);
-  lab.talk(lab.b);
+  Fixture fixture;
+  fixture.make_pair();
+  fixture.a.protocol.alone();
+  fixture.talk(fixture.a);
+  fixture.pass(1'000ms);
+  fixture.talk(fixture.b);
   Eligibility a = in_sync(Term{1, 1});
   a.damaged = true;
-  CHECK_FALSE(witness_facts(lab.a.protocol, a, 1, lab.now).may_claim);
+  CHECK_FALSE(witness_facts(fixture.a.protocol, a, 1, fixture.now).may_claim);
   a.damaged = false;
   a.refilled = true;
-  CHECK_FALSE(witness_facts(lab.a.protocol, a, 1, lab.now).may_claim);
+  CHECK_FALSE(witness_facts(fixture.a.protocol, a, 1, fixture.now).may_claim);
 
   Eligibility b = in_sync(Term{1, 1});
   b.peer_end = b.end;
   b.peer_term = b.term_seen;
-  CHECK_FALSE(witness_facts(lab.b.protocol, b, 2, lab.now).may_claim);
+  CHECK_FALSE(witness_facts(fixture.b.protocol, b, 2, fixture.now).may_claim);
   b.peer_damaged = true;
-  CHECK(witness_facts(lab.b.protocol, b, 2, lab.now).may_claim);
+  CHECK(witness_facts(fixture.b.protocol, b, 2, fixture.now).may_claim);
   ++b.peer_end->lsn;
-  CHECK_FALSE(witness_facts(lab.b.protocol, b, 2, lab.now).may_claim);
+  CHECK_FALSE(witness_facts(fixture.b.protocol, b, 2, fixture.now).may_claim);
 }

@@ -1,6 +1,6 @@
 #include "failover/witness/witness_requests.hpp"
 
-#include "tests/failover/witness/witness_lab.hpp"
+#include "tests/failover/witness/witness_fixture.hpp"
 
 #include <memory>
 #include <optional>
@@ -16,34 +16,34 @@ namespace {
 // Node b, which is in sync with a primary in term 1.
 struct StandbyAtWitness {
   StandbyAtWitness() {
-    lab.make_pair();
+    fixture.make_pair();
     facts.eligibility.term_seen = facts.eligibility.end.term = Term{1, 1};
     facts.refused = true;
     talk();
   }
   void talk() {
     for (int i = 0; i < 10; ++i) {
-      const auto request = requests.due(facts, lab.now);
+      const auto request = requests.due(facts, fixture.now);
       if (!request) return;
-      request->send(*lab.b.way, [this](const WitnessOutcome& outcome) {
-        requests.on_response(outcome, lab.now);
+      request->send(*fixture.b.way, [this](const WitnessOutcome& outcome) {
+        requests.on_response(outcome, fixture.now);
       });
-      lab.witness.deliver();
+      fixture.witness.deliver();
     }
   }
   WitnessRequests::Decision decide() {
     talk();
-    return requests.take_decision(lab.now);
+    return requests.take_decision(fixture.now);
   }
   void leave_out() {
-    lab.a.protocol.alone();
-    lab.talk(lab.a);
+    fixture.a.protocol.alone();
+    fixture.talk(fixture.a);
   }
 
-  tests::WitnessLab lab;
+  tests::WitnessFixture fixture;
   Facts facts;
   Machine machine{Settings{FailoverPolicy::heartbeat, true}};
-  WitnessRequests requests{machine, lab.b.protocol.us(), ReplicationMode::written, 2};
+  WitnessRequests requests{machine, fixture.b.protocol.us(), ReplicationMode::written, 2};
 };
 
 // Node a, which leads in term 1, and whose witness has just lost the record.
@@ -94,13 +94,13 @@ struct PrimaryWithoutRecord {
 TEST_CASE("the witness's consent to a promotion is returned once, and blocks proofs until then") {
   StandbyAtWitness node;
   node.requests.promote(node.facts, false);
-  CHECK(node.requests.take_decision(node.lab.now).purpose == Purpose::none);
-  CHECK_FALSE(node.requests.may_prove(node.lab.now));
+  CHECK(node.requests.take_decision(node.fixture.now).purpose == Purpose::none);
+  CHECK_FALSE(node.requests.may_prove(node.fixture.now));
   const auto decision = node.decide();
   CHECK(decision.purpose == Purpose::promotion);
   CHECK(decision.agrees);
   CHECK(node.requests.claimed_term() == Term{2, 2});
-  CHECK(node.lab.record().primary == "b");
+  CHECK(node.fixture.record().primary == "b");
   CHECK(node.decide().purpose == Purpose::none);
 }
 
@@ -111,8 +111,8 @@ TEST_CASE("a proof that the witness has refused is repeated only after a delay")
   const auto decision = node.decide();
   CHECK(decision.purpose == Purpose::proof);
   CHECK_FALSE(decision.agrees);
-  CHECK_FALSE(node.requests.may_prove(node.lab.now));
-  CHECK(node.requests.may_prove(node.lab.now + 200ms));
+  CHECK_FALSE(node.requests.may_prove(node.fixture.now));
+  CHECK(node.requests.may_prove(node.fixture.now + 200ms));
 }
 
 TEST_CASE("a refused promotion leaves the proof that it replaced without a verdict") {
@@ -129,28 +129,29 @@ TEST_CASE("a refused promotion leaves the proof that it replaced without a verdi
 
 TEST_CASE("suspending the witness ends a pending admission") {
   StandbyAtWitness node;
-  node.requests.admit(node.lab.a.protocol.us(), node.lab.now);
+  node.requests.admit(node.fixture.a.protocol.us(), node.fixture.now);
   CHECK(node.requests.suspend());
   CHECK_FALSE(node.requests.suspend());
 }
 
 TEST_CASE("trouble with the witness is logged when it begins and when it ends") {
   StandbyAtWitness node;
-  const Instant now = node.lab.now;
+  const Instant now = node.fixture.now;
   CHECK(node.requests.on_response(WitnessUnknown{"timeout"}, now).has_value());
   CHECK_FALSE(node.requests.on_response(WitnessUnknown{"timeout"}, now).has_value());
-  CHECK(node.requests.on_response(WitnessDone{node.lab.witness.entry()}, now).has_value());
-  CHECK_FALSE(node.requests.on_response(WitnessDone{node.lab.witness.entry()}, now).has_value());
+  CHECK(node.requests.on_response(WitnessDone{node.fixture.witness.entry()}, now).has_value());
+  CHECK_FALSE(
+      node.requests.on_response(WitnessDone{node.fixture.witness.entry()}, now).has_value());
 }
 
 TEST_CASE("a failure of the Kubernetes API is logged once for each cause") {
   StandbyAtWitness node;
   const auto is_logged = [&](const char* text, KubernetesFault fault) {
-    return node.requests.on_response(WitnessUnknown{text, 0, false, fault}, node.lab.now)
+    return node.requests.on_response(WitnessUnknown{text, 0, false, fault}, node.fixture.now)
         .has_value();
   };
   const auto is_away = [&] {
-    return witness_facts(node.requests.protocol(), {}, 2, node.lab.now).api_away;
+    return witness_facts(node.requests.protocol(), {}, 2, node.fixture.now).api_away;
   };
   CHECK(is_logged("timeout", KubernetesFault::unreachable));
   CHECK_FALSE(is_logged("refused", KubernetesFault::unreachable));
@@ -158,7 +159,8 @@ TEST_CASE("a failure of the Kubernetes API is logged once for each cause") {
   CHECK(is_logged("lacks get", KubernetesFault::forbidden));
   CHECK_FALSE(is_logged("lacks get", KubernetesFault::forbidden));
   CHECK_FALSE(is_away());
-  CHECK(node.requests.on_response(WitnessDone{node.lab.witness.entry()}, node.lab.now).has_value());
+  CHECK(node.requests.on_response(WitnessDone{node.fixture.witness.entry()}, node.fixture.now)
+            .has_value());
   CHECK_FALSE(node.requests.protocol().api_fault().has_value());
 }
 

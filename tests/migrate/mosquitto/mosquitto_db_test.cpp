@@ -1,7 +1,7 @@
 #include "migrate/mosquitto/mosquitto_db.hpp"
 
 #include "migrate/line_check.hpp"
-#include "tests/migrate/mosquitto/mosquitto_lab.hpp"
+#include "tests/migrate/mosquitto/mosquitto_fixture.hpp"
 
 #include <algorithm>
 #include <cstdint>

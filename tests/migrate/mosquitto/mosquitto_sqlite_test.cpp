@@ -2,7 +2,7 @@
 
 #include "migrate/line_check.hpp"
 #include "migrate/mosquitto/mosquitto_db.hpp"
-#include "tests/migrate/mosquitto/mosquitto_lab.hpp"
+#include "tests/migrate/mosquitto/mosquitto_fixture.hpp"
 #include "tests/store/samples.hpp"
 
 #include <algorithm>

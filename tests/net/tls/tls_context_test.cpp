@@ -26,8 +26,8 @@ namespace {
 const std::string kSharedKey = "0123456789abcdef";
 constexpr const char* kSharedKeyHex = "30313233343536373839616263646566";
 
-struct KeyLab {
-  explicit KeyLab(bool with_certificate = false) {
+struct KeyFixture {
+  explicit KeyFixture(bool with_certificate = false) {
     listener.url = "mqtts://h";
     listener.tls = ListenerTls{};
     listener.tls->psk = directory.path() + "/keys";
@@ -194,8 +194,8 @@ TEST_CASE("a client with a shared key is who the key belongs to, and gets no tic
     for (const int version : kTlsVersions) {
       CAPTURE(with_certificate);
       CAPTURE(version);
-      const KeyLab lab(with_certificate);
-      Handshake handshake(lab.context(), version, {"sensor", kSharedKey});
+      const KeyFixture fixture(with_certificate);
+      Handshake handshake(fixture.context(), version, {"sensor", kSharedKey});
       REQUIRE(handshake.done());
       CHECK(handshake.user() == "sensor");
       CHECK_FALSE(handshake.shows_certificate());
@@ -209,16 +209,16 @@ TEST_CASE("a wrong key and an unknown identity open no door") {
                                Shown{"nobody", kSharedKey}, Shown{}}) {
       CAPTURE(version);
       CAPTURE(shown.identity);
-      const KeyLab lab;
-      CHECK_FALSE(Handshake(lab.context(), version, shown).done());
+      const KeyFixture fixture;
+      CHECK_FALSE(Handshake(fixture.context(), version, shown).done());
     }
 }
 
 TEST_CASE("with user_from=none a shared key names nobody") {
-  KeyLab lab;
-  lab.listener.tls->user_from = UserFrom::none;
+  KeyFixture fixture;
+  fixture.listener.tls->user_from = UserFrom::none;
   for (const int version : kTlsVersions) {
-    Handshake handshake(lab.context(), version, {"sensor", kSharedKey});
+    Handshake handshake(fixture.context(), version, {"sensor", kSharedKey});
     REQUIRE(handshake.done());
     CHECK_FALSE(handshake.user().has_value());
   }
@@ -226,23 +226,23 @@ TEST_CASE("with user_from=none a shared key names nobody") {
 
 TEST_CASE("an identity that goes on behind a zero byte is nobody's") {
   const std::string longer("sensor\0x", 8);
-  const KeyLab lab;
-  CHECK_FALSE(Handshake(lab.context(), TLS1_3_VERSION, {longer, kSharedKey}).done());
+  const KeyFixture fixture;
+  CHECK_FALSE(Handshake(fixture.context(), TLS1_3_VERSION, {longer, kSharedKey}).done());
 }
 
 TEST_CASE("beside a certificate, an identity that was offered without its key names nobody") {
-  const KeyLab lab(true);
-  Handshake unknown(lab.context(), TLS1_3_VERSION, {"nobody", kSharedKey});
+  const KeyFixture fixture(true);
+  Handshake unknown(fixture.context(), TLS1_3_VERSION, {"nobody", kSharedKey});
   REQUIRE(unknown.done());
   CHECK(unknown.shows_certificate());
   CHECK_FALSE(unknown.user().has_value());
-  CHECK_FALSE(Handshake(lab.context(), TLS1_3_VERSION, {"sensor", "another key"}).done());
+  CHECK_FALSE(Handshake(fixture.context(), TLS1_3_VERSION, {"sensor", "another key"}).done());
 }
 
 TEST_CASE("a ticket of another listener opens no door where only shared keys do") {
-  KeyLab certified(true);
+  KeyFixture certified(true);
   certified.listener.tls->psk.clear();
-  const KeyLab keyed;
+  const KeyFixture keyed;
   for (const int version : kTlsVersions) {
     CAPTURE(version);
     Handshake first(certified.context(), version, {});
@@ -270,12 +270,12 @@ TEST_CASE("an OCSP response is shown to who asks, while it is valid") {
     for (const int version : kTlsVersions) {
       CAPTURE(row.begins_in_s);
       CAPTURE(version);
-      KeyLab lab(true);
-      lab.listener.tls->psk.clear();
-      lab.listener.tls->ocsp = lab.directory.path() + "/ocsp.der";
-      std::ofstream(lab.listener.tls->ocsp)
-          << good_answer(*lab.listener.tls, row.begins_in_s, row.ends_in_s);
-      const auto context = lab.context();
+      KeyFixture fixture(true);
+      fixture.listener.tls->psk.clear();
+      fixture.listener.tls->ocsp = fixture.directory.path() + "/ocsp.der";
+      std::ofstream(fixture.listener.tls->ocsp)
+          << good_answer(*fixture.listener.tls, row.begins_in_s, row.ends_in_s);
+      const auto context = fixture.context();
       const bool valid = row.begins_in_s < 0 && row.ends_in_s > 0;
       CHECK(context->files().notes.empty() == valid);
       Handshake handshake(context, version, {});

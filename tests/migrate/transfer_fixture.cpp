@@ -1,4 +1,4 @@
-#include "tests/migrate/transfer_lab.hpp"
+#include "tests/migrate/transfer_fixture.hpp"
 
 #include "store/bodies.hpp"
 
@@ -8,15 +8,15 @@
 
 namespace tandemq {
 
-Exported export_of(Lab& lab, const ExportScope& scope) {
+Exported export_of(Fixture& fixture, const ExportScope& scope) {
   Exported out;
   ExportCursor cursor;
   ExportText text;
   while (cursor.stage != ExportCursor::Stage::done) {
     ++out.pages;
     REQUIRE(out.pages < 10'000);
-    auto page = export_page(lab.state(), scope, cursor);
-    const auto bodies = read_bodies(lab.store(), text.missing_bodies(page)).bodies;
+    auto page = export_page(fixture.state(), scope, cursor);
+    const auto bodies = read_bodies(fixture.store(), text.missing_bodies(page)).bodies;
     for (const Line& line : text.lines(std::move(page), bodies))
       out.lines.push_back(line_text(line));
   }
@@ -32,25 +32,26 @@ std::vector<std::string> of_type(const std::vector<std::string>& lines, std::str
   return found;
 }
 
-ImportReport import_page(Lab& lab, Importer& importer, const std::vector<std::string>& lines) {
+ImportReport import_page(Fixture& fixture, Importer& importer,
+                         const std::vector<std::string>& lines) {
   std::vector<Line> page;
   for (const std::string& text : lines) {
     auto line = parse_line(text);
     REQUIRE_MESSAGE(line.has_value(), line.error().text);
     page.push_back(std::move(*line));
   }
-  Step step(lab.context(), lab.now, lab.primary().effects());
+  Step step(fixture.context(), fixture.now, fixture.primary().effects());
   auto report = importer.apply(step, page);
   REQUIRE_MESSAGE(report.has_value(), report.error().text);
-  lab.settle();
+  fixture.settle();
   return std::move(*report);
 }
 
-std::vector<std::string> import_into(Lab& lab, const std::vector<std::string>& lines,
+std::vector<std::string> import_into(Fixture& fixture, const std::vector<std::string>& lines,
                                      ExistingSession here) {
   Importer importer(here);
   std::vector<std::string> reasons;
-  for (const RefusedLine& refused : import_page(lab, importer, lines).refused)
+  for (const RefusedLine& refused : import_page(fixture, importer, lines).refused)
     reasons.push_back(refused.reason);
   return reasons;
 }

@@ -1,5 +1,5 @@
-// FeedLab: a Feed with its log, and a standby that the test moves by hand. The log holds the term
-// {1, 1} up to `before`, then the Feed's own term {2, 1} begins.
+// FeedFixture: a Feed with its log, and a standby that the test moves by hand. The log holds the
+// term {1, 1} up to `before`, then the Feed's own term {2, 1} begins.
 #pragma once
 
 #include "base/time.hpp"
@@ -14,9 +14,9 @@ namespace tandemq::tests {
 
 ReplicationConfig feed_config(ReplicationMode mode = ReplicationMode::written);
 
-class FeedLab {
+class FeedFixture {
  public:
-  explicit FeedLab(const ReplicationConfig& config = feed_config(), Lsn before = 3);
+  explicit FeedFixture(const ReplicationConfig& config = feed_config(), Lsn before = 3);
 
   // Seals, and flushes here.
   void append(std::size_t size = 10);

@@ -1,4 +1,4 @@
-#include "replication/site_feed.hpp"
+#include "replication/follower_feed.hpp"
 
 #include "base/fmt.hpp"
 #include "replication/catch_up.hpp"
@@ -20,7 +20,7 @@ constexpr StreamProfile kSiteProfile{"follower", 4U << 20U, kSitePieceBytes, kSi
 
 }  // namespace
 
-SiteFeed::SiteFeed(const Store& store, Lead lead)
+FollowerFeed::FollowerFeed(const Store& store, Lead lead)
     : store_(store),
       lead_(std::move(lead)),
       source_(store),
@@ -30,7 +30,7 @@ SiteFeed::SiteFeed(const Store& store, Lead lead)
 
 // ---------------------------------------------------------------- the link
 
-void SiteFeed::connected(const Hello& hello, Lsn committed, Instant now) {
+void FollowerFeed::connected(const Hello& hello, Lsn committed, Instant now) {
   output_ = {};
   pings_ = 0;
   pinged_at_ = now;
@@ -48,12 +48,12 @@ void SiteFeed::connected(const Hello& hello, Lsn committed, Instant now) {
   advance(committed, now);
 }
 
-void SiteFeed::refuse(Refused::Why why, const std::string& text) {
+void FollowerFeed::refuse(Refused::Why why, const std::string& text) {
   output_.frames.emplace_back(Refused{why, lead_.term, log_.end(), text});
   hang_up("refused: " + text);
 }
 
-void SiteFeed::disconnected(Instant now) {
+void FollowerFeed::disconnected(Instant now) {
   stream_.end(now);
   status_.connected = status_.takes_snapshot = false;
   absent_since_ = now;
@@ -61,7 +61,7 @@ void SiteFeed::disconnected(Instant now) {
   output_.frames.clear();
 }
 
-void SiteFeed::on_frame(const Frame& frame, Instant now) {
+void FollowerFeed::on_frame(const Frame& frame, Instant now) {
   status_.last_frame_at = now;
   if (const auto* durable = std::get_if<Durable>(&frame)) {
     on(*durable);
@@ -77,7 +77,7 @@ void SiteFeed::on_frame(const Frame& frame, Instant now) {
   }
 }
 
-void SiteFeed::on(const Durable& durable) {
+void FollowerFeed::on(const Durable& durable) {
   if (!stream_.sends_log()) return;
   if (!stream_.acknowledge(durable)) return hang_up("it acknowledges what was not sent");
   status_.received = durable.received;
@@ -87,7 +87,7 @@ void SiteFeed::on(const Durable& durable) {
   pinged_at_ = Instant{};  // Tell the follower at once.
 }
 
-void SiteFeed::on(const HandOver& message) {
+void FollowerFeed::on(const HandOver& message) {
   const bool asks = message.kind == HandOver::Kind::asked;
   if (!asks && !asked_to_lead_) return hang_up("it responds to an offer that was not made");
   if (!status_.in_sync) {
@@ -99,19 +99,19 @@ void SiteFeed::on(const HandOver& message) {
   updates_.push_back({message, status_.received});
 }
 
-void SiteFeed::send(const HandOver& message) {
+void FollowerFeed::send(const HandOver& message) {
   if (asked_to_lead_) output_.frames.emplace_back(message);
 }
 
 // ---------------------------------------------------------------- sending
 
 // A record that is not written yet cannot be read back.
-void SiteFeed::commit(Lsn lsn) {
+void FollowerFeed::commit(Lsn lsn) {
   log_ =
       RecentLog({lead_.term, std::max(log_.end().lsn, std::min(lsn, store_.last_lsn())), 0}, false);
 }
 
-void SiteFeed::advance(Lsn committed, Instant now) {
+void FollowerFeed::advance(Lsn committed, Instant now) {
   commit(committed);
   if (status_.connected && now - status_.last_frame_at >= kSiteTimeout)
     return hang_up(fmt::format("it has not responded for {} s", kSiteTimeout / 1s));
@@ -126,7 +126,7 @@ void SiteFeed::advance(Lsn committed, Instant now) {
   output_.frames.emplace_back(Ping{log_.end().lsn, status_.in_sync, ++pings_});
 }
 
-void SiteFeed::read(Instant now) {
+void FollowerFeed::read(Instant now) {
   while (!output_.requests.empty()) {
     for (const FeedRequest& request : std::exchange(output_.requests, {})) {
       auto response = source_.read(request);
@@ -139,13 +139,13 @@ void SiteFeed::read(Instant now) {
 
 // ---------------------------------------------------------------- retention and lag
 
-Lsn SiteFeed::needed_from() const {
+Lsn FollowerFeed::needed_from() const {
   if (status_.newer_term != 0) return UINT64_MAX;
   const SnapshotSender& snapshot = stream_.snapshot();
   return snapshot.keeps_log() ? snapshot.log_needed_from() : status_.received + 1;
 }
 
-SiteFeed::Lag SiteFeed::lag(Instant now) const {
+FollowerFeed::Lag FollowerFeed::lag(Instant now) const {
   if (status_.received >= log_.end().lsn) return {};
   Lag lag;
   lag.records = log_.end().lsn - status_.received;
@@ -159,7 +159,7 @@ SiteFeed::Lag SiteFeed::lag(Instant now) const {
   return lag;
 }
 
-bool SiteFeed::is_forgotten(Instant now) const {
+bool FollowerFeed::is_forgotten(Instant now) const {
   return !status_.connected && now - absent_since_ >= kSiteRetention;
 }
 

@@ -77,11 +77,11 @@ def test_a_session_is_closed_to_other_users(daemon, tmp_path, version):
     users = "".join(scram_line(name, f"{name}-password") for name in ("alice", "bob"))
     rules = "user alice\ntopic read #\nuser bob\ntopic write #\ntopic read public/#\n"
     web = free_port()
-    one = daemon(f"--auth.password_file={written(tmp_path / 'passwords', users)}",
-                 f"--auth.acl_file={written(tmp_path / 'rules', rules)}",
-                 f"--listener=ws://127.0.0.1:{web}/mqtt")
+    broker = daemon(f"--auth.password_file={written(tmp_path / 'passwords', users)}",
+                    f"--auth.acl_file={written(tmp_path / 'rules', rules)}",
+                    f"--listener=ws://127.0.0.1:{web}/mqtt")
 
-    def login(user, reason=0, kind=Client, port=one.port, **options):
+    def login(user, reason=0, kind=Client, port=broker.port, **options):
         client = kind(port, version)
         props = {"session_expiry": 1000} if version == V5 else None
         return client, client.connect("hers", reason, user=user, password=f"{user}-password",
@@ -90,7 +90,7 @@ def test_a_session_is_closed_to_other_users(daemon, tmp_path, version):
     client, _ = login("alice", clean=False)
     client.subscribe(("secret/plan", 1))
     client.drop()
-    with one.connected(user="bob", password="bob-password") as bob:
+    with broker.connected(user="bob", password="bob-password") as bob:
         assert bob.publish("secret/plan", b"x", 1).reason == 0
     refused = 0x87 if version == V5 else 5
     for clean in (False, True):
@@ -117,9 +117,9 @@ def test_a_page_of_another_site_needs_a_password(daemon, tmp_path):
 def test_sockets_are_closed_to_other_users_of_the_machine(daemon, tmp_path):
     require(OTHER_USER)
     tmp_path.chmod(0o755)
-    one = daemon(f"--listener=unix://{tmp_path}/mqtt.sock")
-    one.directory.chmod(0o755)  # The modes of the sockets count, not that of their directory.
-    for path in (one.directory / "admin.sock", tmp_path / "mqtt.sock"):
+    broker = daemon(f"--listener=unix://{tmp_path}/mqtt.sock")
+    broker.directory.chmod(0o755)  # The modes of the sockets count, not that of their directory.
+    for path in (broker.directory / "admin.sock", tmp_path / "mqtt.sock"):
         with socket.socket(socket.AF_UNIX) as ours:
             ours.connect(str(path))
         tried = subprocess.run(
@@ -132,8 +132,8 @@ def test_sockets_are_closed_to_other_users_of_the_machine(daemon, tmp_path):
 
 @pytest.mark.parametrize("method", ["POST", "PUT", "DELETE"])
 def test_the_http_server_only_reads(daemon, method):
-    one = daemon("--admin.http=127.0.0.1:0")
-    connection = http.client.HTTPConnection("127.0.0.1", http_port(one), timeout=TIMEOUT_S)
+    broker = daemon("--admin.http=127.0.0.1:0")
+    connection = http.client.HTTPConnection("127.0.0.1", http_port(broker), timeout=TIMEOUT_S)
     connection.request(method, "/status", body="{}")
     assert connection.getresponse().status == 405
     connection.close()

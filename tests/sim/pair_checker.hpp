@@ -1,7 +1,7 @@
-// PairJudge: what two nodes promise together (the invariants of docs/internals/failover-rules.md),
-// checked as it happens against a memory of every record that was ever sealed. It knows what was
-// let out to clients, so it can tell whether a node that leads has all of it. Whatever is wrong
-// becomes a finding, a sentence. Owned by one PairSimulation.
+// PairChecker: what two nodes promise together (the invariants of
+// docs/internals/failover-rules.md), checked as it happens against a memory of every record that
+// was ever sealed. It knows what was let out to clients, so it can tell whether a node that leads
+// has all of it. Whatever is wrong becomes a finding, a sentence. Owned by one PairSimulation.
 #pragma once
 
 #include "config/config.hpp"
@@ -24,9 +24,9 @@
 
 namespace tandemq::sim {
 
-class PairJudge {
+class PairChecker {
  public:
-  PairJudge(const ReplicationConfig& config, std::ostream* story)
+  PairChecker(const ReplicationConfig& config, std::ostream* story)
       : config_(config), story_(story) {}
 
   // ---- What happens.

@@ -1,4 +1,4 @@
-#include "tests/replication/feed_lab.hpp"
+#include "tests/replication/feed_fixture.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -17,28 +17,28 @@ ReplicationConfig feed_config(ReplicationMode mode) {
   return config;
 }
 
-SampleLog FeedLab::log_of(Lsn before) {
+SampleLog FeedFixture::log_of(Lsn before) {
   SampleLog log;
   log.begin_term({1, 1});
   while (log.end().lsn < before) log.add_idle();
   return log;
 }
 
-FeedLab::FeedLab(const ReplicationConfig& config, Lsn before)
+FeedFixture::FeedFixture(const ReplicationConfig& config, Lsn before)
     : log(log_of(before)), feed(log.state, config, Term{2, 1}, log.end(), false, 500) {
   append(log.begin_term({2, 1}));
 }
 
-void FeedLab::append(std::size_t size) {
+void FeedFixture::append(std::size_t size) {
   append(log.add_idle(size));
 }
 
-void FeedLab::append(const Record& record) {
+void FeedFixture::append(const Record& record) {
   feed.append(record, now);
   feed.local(record.position.lsn, record.position.lsn);
 }
 
-void FeedLab::pass(Milliseconds time) {
+void FeedFixture::pass(Milliseconds time) {
   const Instant until = now + time;
   while (feed.next_due() <= until) {
     const Instant due = std::max(now, feed.next_due());
@@ -49,7 +49,7 @@ void FeedLab::pass(Milliseconds time) {
   now = until;
 }
 
-Hello FeedLab::hello(Lsn lsn) const {
+Hello FeedFixture::hello(Lsn lsn) const {
   Hello hello;
   hello.end = log.position(lsn);
   hello.history = log.history(lsn);
@@ -58,11 +58,11 @@ Hello FeedLab::hello(Lsn lsn) const {
   return hello;
 }
 
-void FeedLab::acknowledge(Lsn received, Lsn written, Lsn flushed) {
+void FeedFixture::acknowledge(Lsn received, Lsn written, Lsn flushed) {
   feed.receive(Durable{received, written, flushed}, now);
 }
 
-void FeedLab::pair() {
+void FeedFixture::pair() {
   connect();
   acknowledge();
   REQUIRE(wanted_change() == QuorumChange::pair);
@@ -70,21 +70,21 @@ void FeedLab::pair() {
   frames();
 }
 
-void FeedLab::answer(FeedResponse::What what) {
+void FeedFixture::answer(FeedResponse::What what) {
   feed.on_response({link, std::move(what)}, now);
 }
 
-void FeedLab::answer_log(Lsn from, Lsn last) {
+void FeedFixture::answer_log(Lsn from, Lsn last) {
   answer(LogPiece{from, log.bytes(from, last)});
 }
 
-Welcome FeedLab::welcome() {
+Welcome FeedFixture::welcome() {
   const auto welcomes = frames<Welcome>();
   REQUIRE(welcomes.size() == 1);
   return welcomes.front();
 }
 
-FeedRequest FeedLab::request() {
+FeedRequest FeedFixture::request() {
   const auto requests = feed.take_requests();
   REQUIRE(requests.size() == 1);
   link = requests.front().link;

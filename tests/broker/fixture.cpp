@@ -1,4 +1,4 @@
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include "config/rule_text.hpp"
 #include "mqtt/decode.hpp"
@@ -72,16 +72,16 @@ void Client::take_output(Output& output, const Outputs& outputs) {
 void Client::send(mqtt::Packet packet) {
   // Where no password can be checked, a certificate proves the user name of a test.
   const auto* connect = std::get_if<mqtt::Connect>(&packet);
-  if (connect != nullptr && connect->user_name && lab_.access_->passwords(0) == nullptr &&
-      !lab_.access_->policy().uses_http)
-    if (Connection* one = lab_.context().clients.connections.find(id_);
+  if (connect != nullptr && connect->user_name && fixture_.access_->passwords(0) == nullptr &&
+      !fixture_.access_->policy().uses_http)
+    if (Connection* one = fixture_.context().clients.connections.find(id_);
         one && !one->origin->certificate_user())
       one->origin->transport = certified_user(*connect->user_name);
-  lab_.step(Received{id_, std::move(packet)});
+  fixture_.step(Received{id_, std::move(packet)});
 }
 
 void Client::malformed(ReasonCode reason, std::optional<mqtt::Version> connect_version) {
-  lab_.step(Malformed{id_, {reason, "malformed", connect_version}});
+  fixture_.step(Malformed{id_, {reason, "malformed", connect_version}});
 }
 
 std::uint16_t Client::next_packet_id() {
@@ -143,19 +143,19 @@ void Client::disconnect(ReasonCode reason) {
 
 void Client::lose() {
   gone_ = closed_ = true;
-  lab_.step(Closed{id_, "lost"});
+  fixture_.step(Closed{id_, "lost"});
 }
 
 void Client::taken() {
   REQUIRE(asked_ > 0);
   --asked_;
-  lab_.step(SentAll{id_});
+  fixture_.step(SentAll{id_});
 }
 
 void Client::verify_password() {
   REQUIRE(check_);
   const auto check = std::move(check_);
-  lab_.step(PasswordChecked{id_, check->run()});
+  fixture_.step(PasswordChecked{id_, check->run()});
 }
 
 std::string Client::next() {
@@ -193,7 +193,7 @@ void Client::acknowledge(const mqtt::Publish& packet) {
   send(ack(PacketType::pubcomp, packet.packet_id));
 }
 
-Lab::Lab(Config config, Policy policy)
+Fixture::Fixture(Config config, Policy policy)
     : config_(std::move(config)),
       access_(std::make_shared<const Access>(std::move(policy))),
       state_(std::make_unique<State>()),
@@ -202,12 +202,12 @@ Lab::Lab(Config config, Policy policy)
   settle();
 }
 
-Lab::~Lab() {
+Fixture::~Fixture() {
   if (std::uncaught_exceptions() > 0) return;
   for (const std::string& difference : replica_.differences(*state_)) FAIL_CHECK(difference);
 }
 
-Client& Lab::open(Origin origin) {
+Client& Fixture::open(Origin origin) {
   const auto slot = static_cast<std::uint32_t>(clients_.size());
   const ConnectionId id = make_connection_id(0, 1, slot);
   clients_.push_back(std::make_unique<Client>(*this, id));
@@ -217,7 +217,7 @@ Client& Lab::open(Origin origin) {
   return *clients_.back();
 }
 
-Client& Lab::join_trusted(mqtt::Connect packet) {
+Client& Fixture::join_trusted(mqtt::Connect packet) {
   Origin origin;
   origin.address = "198.51.100.1:5000";
   Client& client = open(origin);
@@ -227,32 +227,32 @@ Client& Lab::join_trusted(mqtt::Connect packet) {
   return client;
 }
 
-Client& Lab::connect(mqtt::Connect packet) {
+Client& Fixture::connect(mqtt::Connect packet) {
   Client& client = open();
   client.send(std::move(packet));
   return client;
 }
 
-Client& Lab::join(mqtt::Connect packet) {
+Client& Fixture::join(mqtt::Connect packet) {
   Client& client = connect(std::move(packet));
   client.connack = client.take<mqtt::Connack>();
   REQUIRE(client.connack.reason == ReasonCode::success);
   return client;
 }
 
-void Lab::step(Event event) {
+void Fixture::step(Event event) {
   primary_->step(std::move(event), now);
   if (!in_batch_) settle();
 }
 
-void Lab::batch(const std::function<void()>& steps) {
+void Fixture::batch(const std::function<void()>& steps) {
   in_batch_ = true;
   steps();
   in_batch_ = false;
   settle();
 }
 
-void Lab::settle() {
+void Fixture::settle() {
   if (auto record = primary_->seal(now)) {
     replica_.take(*record);
     store_.append({&*record, 1});
@@ -263,12 +263,12 @@ void Lab::settle() {
   hand_out();
 }
 
-void Lab::commit() {
+void Fixture::commit() {
   primary_->committed(primary_->position().lsn);
   hand_out();
 }
 
-void Lab::answer_body_request() {
+void Fixture::answer_body_request() {
   while (auto request = primary_->take_body_request()) {
     const BodiesRead read = read_bodies(store_, request->ids);
     primary_->bodies_read(request->number, read.bodies, read.failed, now);
@@ -276,7 +276,7 @@ void Lab::answer_body_request() {
   }
 }
 
-void Lab::hand_out() {
+void Fixture::hand_out() {
   if (const auto changes = primary_->take_tables()) {
     store_.write_tables(*changes);
     primary_->tables_written();
@@ -295,7 +295,7 @@ void Lab::hand_out() {
   }
 }
 
-void Lab::advance(Milliseconds time) {
+void Fixture::advance(Milliseconds time) {
   const Instant until = now + time;
   while (primary_->next_due() <= until) {
     now = std::max(now, primary_->next_due());
@@ -305,7 +305,7 @@ void Lab::advance(Milliseconds time) {
   now = until;
 }
 
-void Lab::restart() {
+void Fixture::restart() {
   for (const auto& client : clients_) client->gone_ = client->closed_ = true;
   Replica recovered;
   for (const Record& record : records_) recovered.take(record);

@@ -38,7 +38,7 @@ struct Speaker {
   bool swapped = false;  // The last question.
 };
 
-struct WitnessLab {
+struct WitnessFixture {
   // Runs until no node has a request due.
   void talk(Speaker& speaker) {
     for (int i = 0; i < 10 && speaker.ask(now); ++i) witness.deliver();

@@ -1,6 +1,6 @@
-// SiteFeed: sends the log to one follower at another site. It reads records and snapshots from the
-// Store, on a thread that the core never waits for. Only committed records are sent, so a follower
-// never has a record that the pair later discards. No commit waits for a follower.
+// FollowerFeed: sends the log to one follower at another site. It reads records and snapshots from
+// the Store, on a thread that the core never waits for. Only committed records are sent, so a
+// follower never has a record that the pair later discards. No commit waits for a follower.
 //
 // Like Feed, it sends with a LogStream, and core/standby is on the other side. It passes a request
 // for the lead to SiteHandover. It outlives the link by ten minutes, so that an interrupted full
@@ -21,7 +21,7 @@
 
 namespace tandemq {
 
-class SiteFeed {
+class FollowerFeed {
  public:
   // The term in which this node leads, and the earlier terms.
   struct Lead {
@@ -48,8 +48,8 @@ class SiteFeed {
     Milliseconds age{};       // The age of the oldest such record.
   };
 
-  SiteFeed(const Store& store, Lead lead);
-  SiteFeed& operator=(SiteFeed&&) = delete;  // The members refer to each other.
+  FollowerFeed(const Store& store, Lead lead);
+  FollowerFeed& operator=(FollowerFeed&&) = delete;  // The members refer to each other.
 
   void connected(const Hello& hello, Lsn committed, Instant now);
   void on_frame(const Frame& frame, Instant now);

@@ -1,4 +1,4 @@
-#include "tests/migrate/mosquitto/mosquitto_lab.hpp"
+#include "tests/migrate/mosquitto/mosquitto_fixture.hpp"
 
 #include <algorithm>
 #include <utility>

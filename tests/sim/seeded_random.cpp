@@ -1,8 +1,8 @@
-#include "tests/sim/luck.hpp"
+#include "tests/sim/seeded_random.hpp"
 
 namespace tandemq::sim {
 
-std::uint32_t Luck::below(std::uint64_t n) {
+std::uint32_t SeededRandom::below(std::uint64_t n) {
   state_ += 0x9E3779B97F4A7C15U;
   std::uint64_t mixed = state_;
   mixed = (mixed ^ (mixed >> 30U)) * 0xBF58476D1CE4E5B9U;

@@ -1,7 +1,7 @@
-// Lab: a Primary over a State with a clock of its own and clients in the same thread. What a client
-// receives has gone through the codec, as on the wire. After every batch State::check() must be
-// silent; a replica fed with the records alone must end in the same State, and so must a recovery
-// from the store that the records and the tables went to.
+// Fixture: a Primary over a State with a clock of its own and clients in the same thread. What a
+// client receives has gone through the codec, as on the wire. After every batch State::check() must
+// be silent; a replica fed with the records alone must end in the same State, and so must a
+// recovery from the store that the records and the tables went to.
 // Owned by one test case.
 #pragma once
 
@@ -22,16 +22,16 @@
 
 namespace tandemq {
 
-class Lab;
+class Fixture;
 
 // The defaults without $SYS, so that a long time passes in few steps. Clients of
-// Lab::join_trusted() may be bridges and sinks.
+// Fixture::join_trusted() may be bridges and sinks.
 Config quiet();
 
 // One connection, as its client sees it.
 class Client {
  public:
-  Client(Lab& lab, ConnectionId id) : lab_(lab), id_(id) {}
+  Client(Fixture& fixture, ConnectionId id) : fixture_(fixture), id_(id) {}
 
   void send(mqtt::Packet packet);
   void malformed(mqtt::ReasonCode reason, std::optional<mqtt::Version> connect_version = {});
@@ -63,17 +63,17 @@ class Client {
   [[nodiscard]] const std::string& why() const { return why_; }
   [[nodiscard]] ConnectionId id() const { return id_; }
   [[nodiscard]] mqtt::Version version() const { return version_; }  // The broker's side.
-  mqtt::Connack connack;                                            // Set by Lab::join().
+  mqtt::Connack connack;                                            // Set by Fixture::join().
   std::vector<RouteRef> routes;                                     // All granted routes.
   bool answers_asked = true;  // NotifyWhenSent is answered by itself.
 
  private:
-  friend class Lab;
+  friend class Fixture;
   void take_output(Output& output, const Outputs& outputs);
   std::uint16_t next_packet_id();
   mqtt::ReasonCode await_ack(mqtt::PacketType type, std::uint16_t packet_id);
 
-  Lab& lab_;
+  Fixture& fixture_;
   ConnectionId id_;
   mqtt::Version version_ = mqtt::Version::v311;
   std::deque<mqtt::Packet> received_;
@@ -86,11 +86,11 @@ class Client {
   bool read_ = true;
 };
 
-class Lab {
+class Fixture {
  public:
-  explicit Lab(Config config = quiet(), Policy policy = {Anonymous::everywhere, {}, {}});
-  Lab(const Lab&) = delete;
-  ~Lab();
+  explicit Fixture(Config config = quiet(), Policy policy = {Anonymous::everywhere, {}, {}});
+  Fixture(const Fixture&) = delete;
+  ~Fixture();
 
   Client& open(Origin origin = {});            // Sends nothing.
   Client& connect(mqtt::Connect packet);       // Sends CONNECT, whatever the answer.

@@ -1,4 +1,4 @@
-#include "tests/sim/pair_judge.hpp"
+#include "tests/sim/pair_checker.hpp"
 
 #include "journal/acknowledgements.hpp"
 
@@ -22,18 +22,18 @@ std::string who(NodeIndex node) {
 
 }  // namespace
 
-void PairJudge::find(std::string what) {
+void PairChecker::find(std::string what) {
   if (story_ != nullptr) *story_ << "!! " << what << '\n';
   findings_.push_back(std::move(what));
 }
 
-void PairJudge::permit_loss(const std::string& why) {
+void PairChecker::permit_loss(const std::string& why) {
   if (story_ != nullptr) *story_ << "-- acknowledged messages may be missing: " << why << '\n';
   ++counts_.losses;
   may_miss_ = true;
 }
 
-void PairJudge::walk(const Position& end, const std::function<bool(const Key&, Known&)>& visit) {
+void PairChecker::walk(const Position& end, const std::function<bool(const Key&, Known&)>& visit) {
   Key key = key_of(end);
   for (; key.first > 0; --key.first) {
     const auto found = records_.find(key);
@@ -42,7 +42,7 @@ void PairJudge::walk(const Position& end, const std::function<bool(const Key&, K
   }
 }
 
-bool PairJudge::contains(const Position& end, const Position& record) const {
+bool PairChecker::contains(const Position& end, const Position& record) const {
   if (record.lsn == 0) return true;
   Key key = key_of(end);
   for (; key.first > record.lsn; --key.first) {
@@ -55,11 +55,11 @@ bool PairJudge::contains(const Position& end, const Position& record) const {
 
 // ---------------------------------------------------------------- terms and records
 
-void PairJudge::noted(NodeIndex node, const NodeState& before, const NodeState& after) {
+void PairChecker::noted(NodeIndex node, const NodeState& before, const NodeState& after) {
   if (after.term_seen < before.term_seen) find(who(node) + ": the term that it has seen falls");
 }
 
-void PairJudge::sealed(NodeIndex node, const Record& record, const NodeState& file) {
+void PairChecker::sealed(NodeIndex node, const Record& record, const NodeState& file) {
   const Position& at = record.position;
   const auto leader = leaders_.emplace(at.term, node).first->second;
   if (leader != node || at.term.node != term_number_of(node == 0 ? "a" : "b"))
@@ -82,7 +82,7 @@ void PairJudge::sealed(NodeIndex node, const Record& record, const NodeState& fi
     find(who(node) + " seals record " + shown(at) + " a second time");
 }
 
-void PairJudge::taken(NodeIndex node, const Record& record) {
+void PairChecker::taken(NodeIndex node, const Record& record) {
   const auto found = records_.find(key_of(record.position));
   if (found == records_.end())
     return find(who(node) + " has taken record " + shown(record.position) +
@@ -91,7 +91,7 @@ void PairJudge::taken(NodeIndex node, const Record& record) {
     find(who(node) + " has taken another record " + shown(record.position));
 }
 
-void PairJudge::welcomed(NodeIndex node, Term term, const NodeState& file) {
+void PairChecker::welcomed(NodeIndex node, Term term, const NodeState& file) {
   if (term < file.term_seen)
     find(who(node) + " follows term " + std::to_string(term.counter) + ", and has seen term " +
          std::to_string(file.term_seen.counter));
@@ -99,7 +99,7 @@ void PairJudge::welcomed(NodeIndex node, Term term, const NodeState& file) {
 
 // ---------------------------------------------------------------- what was let out
 
-void PairJudge::released(NodeIndex node, const Position& end, Lsn lsn) {
+void PairChecker::released(NodeIndex node, const Position& end, Lsn lsn) {
   Position at;
   bool acknowledges = false;
   walk(end, [&](const Key& key, Known& known) {
@@ -123,8 +123,8 @@ void PairJudge::released(NodeIndex node, const Position& end, Lsn lsn) {
   if (contains(at, released_)) released_ = at;
 }
 
-void PairJudge::relies_on(NodeIndex standby, const Durable& disk, const Committed& before,
-                          const Committed& levels) {
+void PairChecker::relies_on(NodeIndex standby, const Durable& disk, const Committed& before,
+                            const Committed& levels) {
   const auto check = [&](CommitLevel level, Lsn has, const char* what) {
     const Lsn lsn = levels.at(level);
     if (lsn > before.at(level) && lsn > has && !may_miss_)
@@ -135,19 +135,19 @@ void PairJudge::relies_on(NodeIndex standby, const Durable& disk, const Committe
   check(CommitLevel::flushed, disk.flushed, "flushed");
 }
 
-void PairJudge::acknowledges_alone(NodeIndex node, const NodeState& file) {
+void PairChecker::acknowledges_alone(NodeIndex node, const NodeState& file) {
   if (file.role != NodeState::Role::solo)
     find(who(node) + " acknowledges alone, and its node.state does not say so");
 }
 
 // Invariant I4: out of the witness before anything is acknowledged without it. Who is superseded
 // there has nothing to let out that its standby had not.
-void PairJudge::acknowledges_alone(NodeIndex node, Term term, const WitnessEntry& entry) {
+void PairChecker::acknowledges_alone(NodeIndex node, Term term, const WitnessEntry& entry) {
   if (entry.record && entry.record->term == term && entry.record->insync.size() > 1)
     find(who(node) + " acknowledges alone, and the witness lists its standby");
 }
 
-std::uint64_t PairJudge::missing_bytes(const Position& end) const {
+std::uint64_t PairChecker::missing_bytes(const Position& end) const {
   std::uint64_t bytes = 0;
   Key key = key_of(released_);
   for (; key.first > 0; --key.first) {
@@ -160,7 +160,7 @@ std::uint64_t PairJudge::missing_bytes(const Position& end) const {
   return bytes;
 }
 
-void PairJudge::leads(NodeIndex node, Term term, const Position& end, bool forced) {
+void PairChecker::leads(NodeIndex node, Term term, const Position& end, bool forced) {
   ++counts_.leads;
   if (!(end.term < term)) find(who(node) + " leads in a term that is not new");
   if (!leaders_.empty() && !forced && !may_miss_ && term.counter < leaders_.rbegin()->first.counter)
@@ -180,7 +180,7 @@ void PairJudge::leads(NodeIndex node, Term term, const Position& end, bool force
   released(node, end, end.lsn);
 }
 
-void PairJudge::yielded_to(const Position& end) {
+void PairChecker::yielded_to(const Position& end) {
   walk(Position(released_), [&](const Key& key, Known& known) {
     released_ = {key.second, key.first, known.chain};
     if (known.acknowledges || contains(end, released_)) return false;
@@ -190,7 +190,7 @@ void PairJudge::yielded_to(const Position& end) {
   });
 }
 
-void PairJudge::tables(NodeIndex node, const Position& at) {
+void PairChecker::tables(NodeIndex node, const Position& at) {
   const auto found = records_.find(key_of(at));
   if (found == records_.end() || found->second.chain != at.chain)
     return find(who(node) + ": its tables stand at " + shown(at) + ", which is no record");
@@ -200,7 +200,7 @@ void PairJudge::tables(NodeIndex node, const Position& at) {
 
 // ---------------------------------------------------------------- tails
 
-void PairJudge::cut(NodeIndex node, const Position& end, Lsn lsn) {
+void PairChecker::cut(NodeIndex node, const Position& end, Lsn lsn) {
   ++counts_.cuts;
   walk(end, [&](const Key& key, Known& known) {
     if (key.first <= lsn) return false;
@@ -211,7 +211,7 @@ void PairJudge::cut(NodeIndex node, const Position& end, Lsn lsn) {
   });
 }
 
-void PairJudge::exported(NodeIndex, const Position& end, Lsn from) {
+void PairChecker::exported(NodeIndex, const Position& end, Lsn from) {
   ++counts_.exports;
   walk(end, [from](const Key& key, Known& known) {
     if (key.first < from) return false;
@@ -220,7 +220,7 @@ void PairJudge::exported(NodeIndex, const Position& end, Lsn from) {
   });
 }
 
-void PairJudge::alarm(NodeIndex node, const std::string& text) {
+void PairChecker::alarm(NodeIndex node, const std::string& text) {
   if (story_ != nullptr) *story_ << who(node) << " alarms: " << text << '\n';
   const bool differs =
       text.find("differs") != std::string::npos || text.find("please report") != std::string::npos;
@@ -229,11 +229,11 @@ void PairJudge::alarm(NodeIndex node, const std::string& text) {
 
 // ---------------------------------------------------------------- failures
 
-void PairJudge::paired() {
+void PairChecker::paired() {
   failed_ = {};
 }
 
-void PairJudge::failed(NodeIndex node, const std::array<Position, 2>& kept) {
+void PairChecker::failed(NodeIndex node, const std::array<Position, 2>& kept) {
   const bool both = failed_[other(node)];
   failed_[node] = true;
   if (contains(kept[0], released_) || contains(kept[1], released_)) return;
@@ -244,7 +244,7 @@ void PairJudge::failed(NodeIndex node, const std::array<Position, 2>& kept) {
   permit_loss(both ? "both nodes have failed" : who(node) + " has failed");
 }
 
-std::size_t PairJudge::lost(const Position& end) const {
+std::size_t PairChecker::lost(const Position& end) const {
   std::set<Key> kept;
   Key key = key_of(end);
   for (auto one = records_.find(key); one != records_.end(); one = records_.find(key)) {
@@ -258,7 +258,7 @@ std::size_t PairJudge::lost(const Position& end) const {
 }
 
 // What was let out and is not in the log at the end is in an export, unless a failure took it.
-void PairJudge::rests_at(const Position& end) {
+void PairChecker::rests_at(const Position& end) {
   if (!contains(end, released_) && !may_miss_)
     find("the log ends at " + shown(end) + " without " + shown(released_));
 }

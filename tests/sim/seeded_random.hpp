@@ -1,5 +1,5 @@
-// Luck: all the randomness of one run, from one seed. Cheap to make, because runs are many and
-// short (splitmix64); the same on every machine.
+// SeededRandom: all the randomness of one run, from one seed. Cheap to make, because runs are many
+// and short (splitmix64); the same on every machine.
 // Owned by one Simulation.
 #pragma once
 
@@ -16,9 +16,9 @@ inline constexpr bool kIsSanitized = true;
 inline constexpr bool kIsSanitized = false;
 #endif
 
-class Luck {
+class SeededRandom {
  public:
-  explicit Luck(std::uint64_t seed) : state_(seed) {}
+  explicit SeededRandom(std::uint64_t seed) : state_(seed) {}
 
   std::uint32_t below(std::uint64_t n);  // n is above 0.
   Milliseconds below(Milliseconds limit) {

@@ -1,4 +1,4 @@
-#include "tests/outbound/kubernetes_lab.hpp"
+#include "tests/outbound/kubernetes_fixture.hpp"
 
 #include "os/files.hpp"
 #include "outbound/client_tls.hpp"
@@ -13,7 +13,7 @@
 
 namespace tandemq::tests {
 
-KubernetesLab::KubernetesLab(asio::io_context& io, Api api) : io_(io) {
+KubernetesFixture::KubernetesFixture(asio::io_context& io, Api api) : io_(io) {
   const char* const real = api == Api::any ? std::getenv("TEST_KUBERNETES_API") : nullptr;
   if (real != nullptr) {
     const char* const accounts = std::getenv("TEST_KUBERNETES_ACCOUNTS");
@@ -36,11 +36,11 @@ KubernetesLab::KubernetesLab(asio::io_context& io, Api api) : io_(io) {
   }
 }
 
-KubernetesAccess KubernetesLab::access(const std::string& account) const {
+KubernetesAccess KubernetesFixture::access(const std::string& account) const {
   return {parse_kubernetes_url(url_).value(), accounts_ + "/" + account};
 }
 
-void KubernetesLab::run_until(const std::function<bool()>& is_done) {
+void KubernetesFixture::run_until(const std::function<bool()>& is_done) {
   const auto deadline = std::chrono::steady_clock::now() + 3 * kTimeout;
   while (!is_done() && std::chrono::steady_clock::now() < deadline) {
     io_.restart();
@@ -49,8 +49,8 @@ void KubernetesLab::run_until(const std::function<bool()>& is_done) {
   REQUIRE(is_done());
 }
 
-KubernetesResponse KubernetesLab::call(KubernetesApi& client, const KubernetesRequest& request,
-                                       Milliseconds timeout) {
+KubernetesResponse KubernetesFixture::call(KubernetesApi& client, const KubernetesRequest& request,
+                                           Milliseconds timeout) {
   KubernetesResponse response;
   bool has_ended = false;
   client.send(request, timeout, [&](const KubernetesResponse& received) {
@@ -62,11 +62,11 @@ KubernetesResponse KubernetesLab::call(KubernetesApi& client, const KubernetesRe
   return response;
 }
 
-HttpRequest KubernetesLab::request_for(Kind kind) {
+HttpRequest KubernetesFixture::request_for(Kind kind) {
   return kubernetes_http_request({kind, KubernetesRequest::Verb::get, "mq"}, "iot");
 }
 
-HttpResponse KubernetesLab::as_admin(const HttpRequest& request) {
+HttpResponse KubernetesFixture::as_admin(const HttpRequest& request) {
   const KubernetesAccess admin = access("admin");
   HttpClient client(io_, admin.url,
                     make_client_context({"", admin.credentials_dir + "/ca.crt", "", ""}).value());
@@ -79,7 +79,7 @@ HttpResponse KubernetesLab::as_admin(const HttpRequest& request) {
   return **reply;
 }
 
-void KubernetesLab::helm_apply(Kind kind, const std::string& version) {
+void KubernetesFixture::helm_apply(Kind kind, const std::string& version) {
   const bool is_lease = kind == Kind::lease;
   Json object = {{"apiVersion", is_lease ? "coordination.k8s.io/v1" : "v1"},
                  {"kind", is_lease ? "Lease" : "Service"}};
@@ -93,22 +93,22 @@ void KubernetesLab::helm_apply(Kind kind, const std::string& version) {
   REQUIRE_MESSAGE(response.status / 100 == 2, response.body);
 }
 
-void KubernetesLab::merge(Kind kind, const std::string& patch) {
+void KubernetesFixture::merge(Kind kind, const std::string& patch) {
   const HttpResponse response =
       as_admin({request_for(kind).path, patch, "PATCH", "application/merge-patch+json"});
   REQUIRE_MESSAGE(response.status == 200, response.body);
 }
 
-void KubernetesLab::remove(Kind kind) {
+void KubernetesFixture::remove(Kind kind) {
   const HttpResponse response = as_admin({request_for(kind).path, "", "DELETE"});
   REQUIRE_MESSAGE((response.status == 200 || response.status == 404), response.body);
 }
 
-Json KubernetesLab::get(Kind kind) {
+Json KubernetesFixture::get(Kind kind) {
   return parse_json(as_admin(request_for(kind)).body).value();
 }
 
-std::string KubernetesLab::text(Kind kind, const std::string& pointer) {
+std::string KubernetesFixture::text(Kind kind, const std::string& pointer) {
   return get(kind).value(Json::json_pointer(pointer), std::string());
 }
 

@@ -1,9 +1,10 @@
-// Support for the export and import tests: exports a Lab as text, and imports text into a Lab.
+// Support for the export and import tests: exports a Fixture as text, and imports text into a
+// Fixture.
 #pragma once
 
 #include "migrate/export.hpp"
 #include "migrate/import.hpp"
-#include "tests/broker/lab.hpp"
+#include "tests/broker/fixture.hpp"
 
 #include <cstdint>
 #include <string>
@@ -17,13 +18,14 @@ struct Exported {
   std::size_t pages = 0;
   std::uint64_t left_out = 0;
 };
-Exported export_of(Lab& lab, const ExportScope& scope = {});
+Exported export_of(Fixture& fixture, const ExportScope& scope = {});
 std::vector<std::string> of_type(const std::vector<std::string>& lines, std::string_view type);
 
 // One page, as a batch of its own. Every line must parse.
-ImportReport import_page(Lab& lab, Importer& importer, const std::vector<std::string>& lines);
+ImportReport import_page(Fixture& fixture, Importer& importer,
+                         const std::vector<std::string>& lines);
 // Imports everything as one page. Returns the reasons for the refused lines.
-std::vector<std::string> import_into(Lab& lab, const std::vector<std::string>& lines,
+std::vector<std::string> import_into(Fixture& fixture, const std::vector<std::string>& lines,
                                      ExistingSession here = ExistingSession::keep);
 
 }  // namespace tandemq

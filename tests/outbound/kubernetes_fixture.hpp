@@ -1,5 +1,5 @@
-// KubernetesLab: a Kubernetes API with the namespace "iot", which has no Lease and no Service "mq"
-// at first, and with the accounts of FakeKubernetes. It also plays the administrator and Helm.
+// KubernetesFixture: a Kubernetes API with the namespace "iot", which has no Lease and no Service
+// "mq" at first, and with the accounts of FakeKubernetes. It also plays the administrator and Helm.
 #pragma once
 
 #include "base/json.hpp"
@@ -17,7 +17,7 @@
 
 namespace tandemq::tests {
 
-class KubernetesLab {
+class KubernetesFixture {
  public:
   using Kind = KubernetesRequest::Kind;
   enum class Api : std::uint8_t {
@@ -28,7 +28,7 @@ class KubernetesLab {
   };
   static constexpr Milliseconds kTimeout = 20s;  // For a request that must not time out.
 
-  KubernetesLab(asio::io_context& io, Api api);
+  KubernetesFixture(asio::io_context& io, Api api);
 
   [[nodiscard]] KubernetesAccess access(const std::string& account) const;
   // Returns the faults and observations of the stand-in.

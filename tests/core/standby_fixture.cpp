@@ -1,4 +1,4 @@
-#include "tests/core/standby_lab.hpp"
+#include "tests/core/standby_fixture.hpp"
 
 #include "config/config.hpp"
 #include "tests/session/mutations.hpp"
@@ -9,7 +9,7 @@
 
 namespace tandemq::tests {
 
-StandbyLab::StandbyLab(ReplicationMode mode) {
+StandbyFixture::StandbyFixture(ReplicationMode mode) {
   log.begin_term({1, 1});
   log.add({opened(kAnn, "ann")});
   log.add({stored(1, "t"), queued(kAnn, 1, 0)});
@@ -25,15 +25,15 @@ StandbyLab::StandbyLab(ReplicationMode mode) {
   standby = std::make_unique<Standby>(state, config, log.position(3), 2, Term{1, 1});
 }
 
-void StandbyLab::take(Frame frame) {
+void StandbyFixture::take(Frame frame) {
   standby->on_frame(std::move(frame), now);
 }
 
-Welcome StandbyLab::welcome(Welcome::Method method, Lsn lsn) const {
+Welcome StandbyFixture::welcome(Welcome::Method method, Lsn lsn) const {
   return {kFeatureLevel, {2, 1}, method, lsn, log.end(), 4};
 }
 
-void StandbyLab::follow() {
+void StandbyFixture::follow() {
   (void)connect();
   take(welcome(Welcome::Method::stream, 4));
   REQUIRE(standby->phase() == Standby::Phase::following);
@@ -41,13 +41,13 @@ void StandbyLab::follow() {
   (void)standby->take_actions();
 }
 
-void StandbyLab::write() {
+void StandbyFixture::write() {
   const Lsn end = standby->end().lsn;
   (void)standby->take_records();
   standby->on_log_progress(end, end);
 }
 
-HangUp StandbyLab::hang_up() {
+HangUp StandbyFixture::hang_up() {
   const auto demands = standby->take_actions();
   REQUIRE(demands.size() == 1);
   CHECK(standby->phase() == Standby::Phase::absent);

@@ -1,5 +1,5 @@
-// StandbyLab: a Standby with the log of its primary, moved by hand. It has that log up to record 3
-// of 6, its tables at 2. The primary's term is the one that begins with record 5.
+// StandbyFixture: a Standby with the log of its primary, moved by hand. It has that log up to
+// record 3 of 6, its tables at 2. The primary's term is the one that begins with record 5.
 #pragma once
 
 #include "config/config.hpp"
@@ -20,9 +20,9 @@ std::vector<Kind> demands_of(const std::vector<StandbyAction>& demands) {
   return found;
 }
 
-class StandbyLab {
+class StandbyFixture {
  public:
-  explicit StandbyLab(ReplicationMode mode = ReplicationMode::written);
+  explicit StandbyFixture(ReplicationMode mode = ReplicationMode::written);
 
   Hello connect() { return standby->connected(Hello{}, now); }
   void take(Frame frame);
