@@ -105,7 +105,7 @@ define HELP
     make docs              regenerate the reference pages, docs/openapi.json, etc/tandemq.conf and
                            the manual pages
     make site              check the documentation, and build it in build/site (needs ci-deps)
-    make console           rebuild the web console and the Grafana dashboard from src/console
+    make console           rebuild the web console and the Grafana dashboard
     make compile_commands.json    write the compilation database for editors and clangd
 
   Install and package

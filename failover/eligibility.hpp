@@ -3,8 +3,8 @@
 // values; built by PairController on the core thread.
 #pragma once
 
-#include "journal/record.hpp"
 #include "replication/node_state.hpp"
+#include "storage/journal/record.hpp"
 
 #include <cstdint>
 #include <optional>

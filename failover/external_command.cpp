@@ -2,7 +2,7 @@
 
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
-#include "os/descriptor.hpp"
+#include "base/os/descriptor.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,9 +1,9 @@
 #include "failover/membership.hpp"
 
+#include "base/os/files.hpp"
 #include "config/config.hpp"
 #include "failover/role_event.hpp"
 #include "failover/rules.hpp"
-#include "os/files.hpp"
 #include "replication/node_state.hpp"
 
 namespace tandemq {

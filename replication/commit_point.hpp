@@ -18,8 +18,8 @@
 #pragma once
 
 #include "config/replication_config.hpp"
-#include "journal/committed.hpp"
 #include "replication/protocol.hpp"
+#include "storage/journal/committed.hpp"
 
 #include <cstdint>
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "replication/protocol.hpp"
-#include "session/state.hpp"
+#include "storage/state/state.hpp"
 
 #include <cstddef>
 #include <optional>

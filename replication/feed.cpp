@@ -2,8 +2,8 @@
 
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
-#include "journal/acknowledgements.hpp"
 #include "replication/catch_up.hpp"
+#include "storage/journal/acknowledgements.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 // This directory copies the primary's log to its standby and to followers at other sites, and
 // decides when a record is committed. Apart from the links and a few file helpers it is pure:
-// classes return frames and requests, and their owners in src/pair (the "shell") do the I/O. The
-// simulator can therefore run the same code against lost frames and crashes.
+// classes return frames and requests, and their owners in src/server/pair (the "shell") do the I/O.
+// The simulator can therefore run the same code against lost frames and crashes.
 // docs/internals/replication-protocol.md specifies the protocol; failover/ decides which node
 // leads.
 //
@@ -20,7 +20,7 @@
 #include "replication/recent_log.hpp"
 #include "replication/standby_link.hpp"
 #include "replication/switchover.hpp"
-#include "session/state.hpp"
+#include "storage/state/state.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -122,7 +122,8 @@ class Feed {
   [[nodiscard]] Lsn committed() const { return quorum_.committed(); }
   // Returns whether any record of this term acknowledges() something.
   [[nodiscard]] bool has_acknowledged() const { return has_acknowledged_; }
-  // Covers the records at which the log of a standby in sync may end; see pair/lost_tail.hpp.
+  // Covers the records at which the log of a standby in sync may end; see
+  // server/pair/lost_tail.hpp.
   [[nodiscard]] const NextMessageIds& next_message_ids() const { return next_message_ids_; }
   // Returns the Hello of the current or most recent standby.
   [[nodiscard]] const Hello& standby_hello() const { return link_.hello(); }

@@ -5,7 +5,7 @@
 
 #include "replication/feed_output.hpp"
 #include "replication/snapshot.hpp"
-#include "store/store.hpp"
+#include "storage/store/store.hpp"
 
 #include <optional>
 

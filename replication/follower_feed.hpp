@@ -2,16 +2,16 @@
 // the Store, on a thread that the core never waits for. Only committed records are sent, so a
 // follower never has a record that the pair later discards. No commit waits for a follower.
 //
-// Like Feed, it sends with a LogStream, and core/standby is on the other side. It passes a request
-// for the lead to SiteHandover. It outlives the link by ten minutes, so that an interrupted full
-// sync can resume. It reads no clock. Owned by SiteLogSender; one thread.
+// Like Feed, it sends with a LogStream, and server/core/standby is on the other side. It passes a
+// request for the lead to SiteHandover. It outlives the link by ten minutes, so that an interrupted
+// full sync can resume. It reads no clock. Owned by SiteLogSender; one thread.
 #pragma once
 
 #include "base/time.hpp"
 #include "replication/feed_source.hpp"
 #include "replication/log_stream.hpp"
 #include "replication/site_handover.hpp"
-#include "store/store.hpp"
+#include "storage/store/store.hpp"
 
 #include <cstdint>
 #include <optional>

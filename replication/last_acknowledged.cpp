@@ -1,6 +1,6 @@
 #include "replication/last_acknowledged.hpp"
 
-#include "journal/acknowledgements.hpp"
+#include "storage/journal/acknowledgements.hpp"
 
 namespace tandemq {
 namespace {

@@ -2,8 +2,8 @@
 // failover/yielding.hpp. Reads the store; any thread.
 #pragma once
 
-#include "journal/record.hpp"
-#include "store/store.hpp"
+#include "storage/journal/record.hpp"
+#include "storage/store/store.hpp"
 
 #include <cstdint>
 

@@ -1,7 +1,7 @@
 #include "replication/log_rescue.hpp"
 
 #include "replication/catch_up.hpp"
-#include "store/wal.hpp"
+#include "storage/store/wal.hpp"
 
 #include <algorithm>
 #include <memory>

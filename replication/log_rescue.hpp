@@ -5,8 +5,8 @@
 
 #include "replication/node_state.hpp"
 #include "replication/protocol.hpp"
-#include "store/store.hpp"
-#include "store/wal_segment.hpp"
+#include "storage/store/store.hpp"
+#include "storage/store/wal_segment.hpp"
 
 #include <cstdint>
 #include <functional>

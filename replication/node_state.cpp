@@ -1,8 +1,8 @@
 #include "replication/node_state.hpp"
 
 #include "base/checksum.hpp"
+#include "base/os/files.hpp"
 #include "config/text_files.hpp"
-#include "os/files.hpp"
 
 #include <algorithm>
 #include <cerrno>

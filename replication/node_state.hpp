@@ -10,7 +10,7 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "journal/record.hpp"
+#include "storage/journal/record.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -2,7 +2,7 @@
 // given a TLS context. It carries frames, reports when it opens and why it ends, and decides
 // nothing. PeerListener accepts the sockets, and PeerDialler connects them. None of the three calls
 // a handler after close(), cancel() or its destruction, each of which may happen inside a handler.
-// Owned by the classes of src/pair; one io_context, one thread.
+// Owned by the classes of src/server/pair; one io_context, one thread.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,6 +1,6 @@
 #include "base/fmt.hpp"
+#include "base/os/socket_address.hpp"
 #include "config/host_port.hpp"
-#include "os/socket_address.hpp"
 #include "replication/peer_address.hpp"
 #include "replication/peer_link.hpp"
 

@@ -6,10 +6,10 @@
 #include "base/result.hpp"
 #include "base/wire.hpp"
 #include "config/failover_config.hpp"
-#include "journal/record.hpp"
 #include "replication/spliced_bytes.hpp"
 #include "replication/term_history.hpp"
-#include "session/tables.hpp"
+#include "storage/journal/record.hpp"
+#include "storage/state/tables.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -255,15 +255,15 @@ struct Report {
     visits,    // Only earlier versions send this kind and the next, which are ignored.
     samples,
     console,   // The used login codes and the logouts; see admin/console_service.hpp.
-    machine,   // See node/machine_watch.hpp.
+    machine,   // See daemon/node/machine_watch.hpp.
     backups,   // The state of the scheduled backups.
-    crash,     // See node/crash_record.hpp.
+    crash,     // See daemon/node/crash_record.hpp.
     diverged,  // See admin/diverged_service.hpp.
-    ports,     // See pair/port_report.hpp.
-    expiries,  // See node/expiry_watch.hpp.
+    ports,     // See server/pair/port_report.hpp.
+    expiries,  // See daemon/node/expiry_watch.hpp.
     networks,  // See ConsoleLogins::known_networks().
     roster,    // See broker/telemetry/roster.hpp.
-    timeline,  // See timeline/service.hpp.
+    timeline,  // See storage/timeline/service.hpp.
   };
   static constexpr std::size_t kBytesMax = 4U << 20U;
   Kind kind{};
@@ -290,7 +290,7 @@ struct BridgeProbes {
 };
 
 // A part of a command that a standby forwards to its primary, or of a page of the response: see
-// pair/command_parts.hpp. Parts are small, so that records and heartbeats pass in between.
+// server/pair/command_parts.hpp. Parts are small, so that records and heartbeats pass in between.
 struct CommandPart {
   static constexpr std::size_t kBytesMax = 64U << 10U;
   enum class Kind : std::uint8_t {

@@ -3,7 +3,7 @@
 // last record. Pure; owned by Feed or FollowerFeed, one thread.
 #pragma once
 
-#include "journal/record.hpp"
+#include "storage/journal/record.hpp"
 
 #include <cstdint>
 #include <deque>

@@ -6,7 +6,7 @@
 
 #include "base/result.hpp"
 #include "replication/protocol.hpp"
-#include "store/store.hpp"
+#include "storage/store/store.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -8,7 +8,7 @@
 #include "base/result.hpp"
 #include "base/slice_is_over.hpp"
 #include "replication/protocol.hpp"
-#include "session/state.hpp"
+#include "storage/state/state.hpp"
 
 #include <optional>
 #include <string>

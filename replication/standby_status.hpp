@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "journal/record.hpp"
+#include "storage/journal/record.hpp"
 
 namespace tandemq {
 

@@ -3,7 +3,7 @@
 // term. Kafka's leader epochs and Raft's log matching use the same argument. Pure; any thread.
 #pragma once
 
-#include "journal/record.hpp"
+#include "storage/journal/record.hpp"
 
 namespace tandemq {
 

@@ -1,7 +1,7 @@
 #include "failover/probes/gateway_probe.hpp"
 
+#include "base/os/descriptor.hpp"
 #include "base/platform.hpp"
-#include "os/descriptor.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -14,7 +14,7 @@
 #include "access/digest.hpp"
 #include "base/result.hpp"
 #include "base/wire.hpp"
-#include "journal/term.hpp"
+#include "storage/journal/term.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,8 +1,8 @@
 #include "failover/probes/heartbeat_socket.hpp"
 
 #include "base/fmt.hpp"
+#include "base/os/socket_address.hpp"
 #include "config/host_port.hpp"
-#include "os/socket_address.hpp"
 
 #include <utility>
 

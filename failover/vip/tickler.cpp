@@ -1,9 +1,9 @@
 #include "failover/vip/tickler.hpp"
 
 #include "base/fmt.hpp"
+#include "base/os/socket_address.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/tickle.hpp"
-#include "os/socket_address.hpp"
 
 #include <algorithm>
 #include <cerrno>

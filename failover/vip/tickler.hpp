@@ -5,9 +5,9 @@
 #pragma once
 
 #include "base/ip_address.hpp"
+#include "base/os/descriptor.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "os/descriptor.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -2,13 +2,13 @@
 
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/files.hpp"
+#include "base/os/socket_address.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "config/config.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/vip_bid.hpp"
-#include "os/files.hpp"
-#include "os/socket_address.hpp"
 
 #include <algorithm>
 #include <chrono>

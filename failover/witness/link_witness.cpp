@@ -3,8 +3,8 @@
 #include "access/digest.hpp"
 #include "base/base64.hpp"
 #include "base/fmt.hpp"
+#include "base/os/entropy.hpp"
 #include "failover/witness/queued_witness.hpp"
-#include "os/entropy.hpp"
 #include "replication/peer_link.hpp"
 
 #include <optional>

@@ -13,7 +13,7 @@
 
 #include "base/result.hpp"
 #include "config/replication_config.hpp"
-#include "journal/term.hpp"
+#include "storage/journal/term.hpp"
 
 #include <cstdint>
 #include <optional>

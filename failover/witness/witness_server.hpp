@@ -4,9 +4,9 @@
 // needs no restart. Owned by serve_witness(); one io_context, one thread, which the disk blocks.
 #pragma once
 
+#include "base/os/entropy.hpp"
 #include "base/result.hpp"
 #include "failover/witness/witness_store.hpp"
-#include "os/entropy.hpp"
 #include "replication/peer_link.hpp"
 
 #include <chrono>

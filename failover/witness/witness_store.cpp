@@ -2,9 +2,9 @@
 
 #include "base/checksum.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
 #include "base/text.hpp"
 #include "failover/witness/witness_record.hpp"
-#include "os/files.hpp"
 
 #include <chrono>
 

@@ -9,10 +9,10 @@
 // thread.
 #pragma once
 
+#include "base/os/entropy.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "failover/log_line.hpp"
-#include "os/entropy.hpp"
 #include "replication/protocol.hpp"
 
 #include <chrono>

@@ -1,14 +1,15 @@
 # Assigns sources to compile units. Reads units.txt, and then one path per line. Prints UNIT:PATH
-# for each, such as hot/broker:src/net/hub.cpp, in the order of units.txt.
+# for each, such as hot/broker:src/server/net/hub.cpp, in the order of units.txt.
 #
 # The sources in the variable `edited` move to UNIT.edited, so that the next edit compiles only
 # these. If `unity` is 0, each source is a unit of its own.
 
 NR == FNR {
   if (/^#/ || NF == 0) next
-  if (!($1 in members)) order[++count] = $1
-  members[$1] = ""
-  for (i = 2; i <= NF; ++i) unit_of[$i] = $1
+  for (i = 2; i <= NF; ++i) {
+    order[++count] = $i
+    unit_of[$i] = $1
+  }
   next
 }
 
@@ -16,11 +17,11 @@ NR == FNR {
   prefix = $0
   while (prefix != "" && !(prefix in unit_of)) prefix = substr(prefix, 1, length(prefix) - 1)
   if (prefix == "") next  # sources.mk reports the source.
-  unit = name = unit_of[prefix]
+  name = unit_of[prefix]
   if (/_test.cpp$/) sub(".*/", "test/", name)
   if (unity == 0) sub("/.*", "/" substr($0, 1, length($0) - length(".cpp")), name)
   else if (index(" " edited " ", " " $0 " ")) name = name ".edited"
-  members[unit] = members[unit] name ":" $0 "\n"
+  members[prefix] = members[prefix] name ":" $0 "\n"
 }
 
 END {

@@ -36,7 +36,8 @@ place_in = $(shell printf '%s\n' $(1) | awk '$$0 == "$@" { print "[" NR "/$(word
 PLACE = $(or $(call place_in,$(filter $(B)/unity/%,$(LIB_OBJECTS))),$(call place_in,$(SINK_OBJECTS)),\
              $(call place_in,$(filter $(B)/unity/%,$(TEST_OBJECTS))))
 
-$(CONSOLE_FILES): src/admin/http/console_files.S $(wildcard src/console/built/*) $(B)/compile.flags
+$(CONSOLE_FILES): src/admin/http/console_files.S $(wildcard src/admin/console/built/*) \
+                  $(B)/compile.flags
 	@mkdir -p $(@D)
 	$(call say,AS,$<)
 	$(Q)$(COMPILER) $(if $(SYSROOT),--sysroot=$(CURDIR)/$(SYSROOT)) $(CPPFLAGS) $(CXXFLAGS) -c $< -o $@
@@ -48,9 +49,9 @@ PCH_USERS := $(filter-out $(OPTIMISED:%=$(B)/unity/%),$(TEST_OBJECTS)) \
              $(call objects_of,$(FUZZ_SOURCES))
 PCH_FLAGS := -fpch-instantiate-templates -Xclang -fno-pch-timestamp
 $(PCH_USERS): PCH = $(PCH_FLAGS) -include $(B)/precompiled.h
-$(PCH_USERS): tests/precompiled.h | $(B)/precompiled.h.gch
+$(PCH_USERS): tests/unit/precompiled.h | $(B)/precompiled.h.gch
 endif
-$(B)/precompiled.h: tests/precompiled.h
+$(B)/precompiled.h: tests/unit/precompiled.h
 	@mkdir -p $(@D) && cp $< $@
 # Upgrading a system package may change the precompiled headers.
 $(B)/precompiled.h.gch: $(B)/precompiled.h $(B)/compile.flags $(wildcard /var/lib/dpkg/status)
@@ -65,7 +66,7 @@ compile = $(Q)GLIBC_TUNABLES=glibc.malloc.hugetlb=1 packaging/make/progress $* $
 $(B)/obj/%.o: %.cpp $(B)/compile.flags
 	@mkdir -p $(@D)
 	$(call say,CXX,$<)
-	$(call compile,$(if $(filter tests/main,$*),$(FLAGS_test)))
+	$(call compile,$(if $(filter tests/unit/main,$*),$(FLAGS_test)))
 
 # A unit wraps each test in a namespace of its own, so that names in different tests cannot collide.
 # The headers come first, to keep them outside these namespaces. The support code comes last, so

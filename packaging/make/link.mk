@@ -29,7 +29,8 @@ link = $(Q)$(COMPILER) $(LINK_FLAGS) $(call optimised_first,$(filter %.o,$^)) $(
 # their versions.
 COMPONENTS_ENVIRONMENT = LINK=$(LINK) COMPILER='$(COMPILER)' SYSROOT=$(SYSROOT) VERSION=$(VERSION)
 COMPONENTS = $(COMPONENTS_ENVIRONMENT) packaging/components
-$(P)/%.components.o: packaging/components packaging/components.tsv src/console/package-lock.json \
+$(P)/%.components.o: packaging/components packaging/components.tsv \
+                     src/admin/console/package-lock.json \
                      $(wildcard /var/lib/dpkg/status) | $(B)/compile.flags
 	@mkdir -p $(@D)
 	$(Q)$(COMPONENTS) cpp $* | $(COMPILER) $(call compile_flags) -x c++ -c - -o $@

@@ -12,7 +12,8 @@ LINTED := build/cppcheck/sources
 WITHOUT_CHRONO_LITERALS := s/\b([0-9][0-9\x27]*)(ns|us|ms|s|min|h)\b/duration_\2(\1)/g
 # cppcheck spends nine tenths of its time on headers, so the sources of a directory are checked as one
 # unit. The sources below are checked alone, because cppcheck misreads their calls in a unit.
-LINTED_ALONE := src/admin/handlers/acl.cpp src/cli/role_commands.cpp src/net/relay/relay_acceptor.cpp
+LINTED_ALONE := src/admin/handlers/acl.cpp src/cli/role_commands.cpp \
+                src/server/net/relay/relay_acceptor.cpp
 # jemalloc with huge pages saves a third of cppcheck's time.
 WITH_JEMALLOC := LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always
 lint:
@@ -60,5 +61,5 @@ site:
 
 # Builds the web console and the Grafana dashboard. The results are checked in.
 console: $(NODE_MODULES)
-	$(call say,BUILD,src/console/built etc/grafana)
-	$(Q)node src/console/build.mjs
+	$(call say,BUILD,src/admin/console/built etc/grafana)
+	$(Q)node src/admin/console/build.mjs

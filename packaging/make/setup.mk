@@ -28,11 +28,11 @@ $(TOOLS)-ci: packaging/ci_tools.txt $(TOOLS)-all
 
 # The web console and its tests need npm. A Node.js that is not Debian's brings its own.
 NPM_IF_MISSING := command -v npm > /dev/null || echo npm
-NODE_MODULES := src/console/node_modules/.package-lock.json
-$(NODE_MODULES): src/console/package-lock.json
+NODE_MODULES := src/admin/console/node_modules/.package-lock.json
+$(NODE_MODULES): src/admin/console/package-lock.json
 	@packaging/install_deps <($(NPM_IF_MISSING))
 	$(call say,NPM,$(@D))
-	$(Q)npm ci --prefix src/console --silent --no-audit --no-fund && touch $@
+	$(Q)npm ci --prefix src/admin/console --silent --no-audit --no-fund && touch $@
 
 # Starts a primary on RUN_PORT and a standby on the next port, or a single broker with NODES=1.
 NODES ?= 2

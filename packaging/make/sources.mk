@@ -26,7 +26,7 @@ SHARED_SOURCES := $(sort $(wildcard $(shell sed -n 's|^.include "\(tests/.*\)\.h
 # A list of UNIT:SOURCE words; see units.txt and assign_units.awk.
 EDITED := $(if $(wildcard .git),$(shell git --no-optional-locks status --porcelain -uall -- '*.cpp' \
             2> /dev/null))
-UNITED := $(LIB_SOURCES) $(filter-out tests/main.cpp,$(UNIT_SOURCES))
+UNITED := $(LIB_SOURCES) $(filter-out tests/unit/main.cpp,$(UNIT_SOURCES))
 UNIT_MEMBERS := $(shell printf '%s\n' $(UNITED) | awk -f packaging/make/assign_units.awk \
                   -v unity=$(UNITY) -v edited='$(filter $(UNITED),$(EDITED))' packaging/make/units.txt -)
 LEFT_OUT := $(filter-out $(subst :, ,$(UNIT_MEMBERS)),$(UNITED))
@@ -41,7 +41,7 @@ SINK_OBJECTS := $(call unit_objects,src/sink)
 CONSOLE_FILES := $(B)/obj/src/admin/http/console_files.o
 LIB_OBJECTS := $(filter-out $(SINK_OBJECTS),$(call unit_objects,src|replication|failover)) \
                $(CONSOLE_FILES)
-TEST_OBJECTS := $(call unit_objects,tests) $(call objects_of,tests/main.cpp)
+TEST_OBJECTS := $(call unit_objects,tests) $(call objects_of,tests/unit/main.cpp)
 
 SINK_LIB := $(B)/libsink.a
 LIB := $(B)/libtandemq.a

@@ -37,7 +37,7 @@ tsan-programs:
 	@$(MAKE) FLAVOUR=tsan build/tsan/unit_tests
 .PHONY: analysis $(ANALYSES) analysis-programs asan-programs tsan-programs
 
-# The style rules (tests/tidy_test.cpp) are ordinary unit tests.
+# The style rules (tests/tidy/tidy_test.cpp) are ordinary unit tests.
 check: unit-tests
 
 # ThreadSanitizer needs a fixed memory layout on kernels that randomise too many address bits.
@@ -62,7 +62,7 @@ monitoring-test: $(TOOLS)-all
 	$(Q){ $(PROMTOOL) check config --syntax-only etc/prometheus/tandemq.scrape.yml && \
 	  $(PROMTOOL) check rules --lint=all --lint-fatal etc/prometheus/tandemq.rules.yml && \
 	  diff -u etc/prometheus/tandemq.rules.yml packaging/helm/tandemq/files/tandemq.rules.yml && \
-	  $(PROMTOOL) test rules tests/monitoring/alerts.yml; } > build/monitoring.log 2>&1 || \
+	  $(PROMTOOL) test rules tests/data/prometheus_alerts.yml; } > build/monitoring.log 2>&1 || \
 	  { cat build/monitoring.log; exit 1; }
 
 # Runs the simulator with RUNS seeds. SEED=n prints the trace of that one run.

@@ -4,7 +4,7 @@
 #include "access/login_memory.hpp"
 #include "access/topic_rules.hpp"
 #include "base/checksum.hpp"
-#include "topic/sparkplug_topic.hpp"
+#include "mqtt/topic/sparkplug_topic.hpp"
 
 #include <algorithm>
 #include <set>

@@ -3,7 +3,7 @@
 #include "access/lines.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -2,7 +2,7 @@
 // of each: HMAC-SHA256 under a random key over user, password and stored hash, truncated to 128
 // bits. A password change alters the digest, so old entries no longer match. Successful and failed
 // logins have separate tables, so failures never evict a successful login. The successful ones
-// survive a restart in node/login_cache, which is never on a disk.
+// survive a restart in daemon/node/login_cache, which is never on a disk.
 // The standby receives the digests of successful logins over the replication link. Both nodes
 // derive the key from the pair's secret and a random salt. Only the salt is sent.
 // Pure: the caller supplies the salt. Owned by Node, after promotion by BrokerContext; core thread.

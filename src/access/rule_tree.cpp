@@ -1,7 +1,7 @@
 #include "access/rule_tree.hpp"
 
 #include "base/ensure.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <cstddef>

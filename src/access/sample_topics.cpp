@@ -1,7 +1,7 @@
 #include "access/sample_topics.hpp"
 
-#include "topic/name.hpp"
-#include "topic/sparkplug_topic.hpp"
+#include "mqtt/topic/name.hpp"
+#include "mqtt/topic/sparkplug_topic.hpp"
 
 #include <algorithm>
 #include <cstddef>

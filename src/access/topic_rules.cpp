@@ -4,7 +4,7 @@
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "base/wire.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <vector>

@@ -9,13 +9,13 @@
 #include "admin/monitoring/change_entry.hpp"
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/process_limits.hpp"
 #include "base/version.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
 #include "config/options/options.hpp"
-#include "core/disk_guard.hpp"
-#include "os/process_limits.hpp"
-#include "settings/config_history.hpp"
+#include "server/core/disk_guard.hpp"
+#include "server/shared_config/config_history.hpp"
 
 #include <functional>
 #include <memory>

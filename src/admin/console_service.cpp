@@ -4,15 +4,15 @@
 #include "admin/handlers/ask.hpp"
 #include "base/base64.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
+#include "base/os/thread_name.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
 #include "config/host_port.hpp"
 #include "config/vip_addresses.hpp"
-#include "os/files.hpp"
-#include "os/thread_name.hpp"
-#include "settings/config_history.hpp"
+#include "server/shared_config/config_history.hpp"
 
 #include <algorithm>
 #include <filesystem>

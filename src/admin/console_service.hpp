@@ -10,14 +10,14 @@
 #include "admin/http/console_callbacks.hpp"
 #include "admin/password_checker.hpp"
 #include "base/json.hpp"
+#include "base/os/entropy.hpp"
+#include "base/os/worker_pool.hpp"
 #include "base/result.hpp"
 #include "config/config.hpp"
-#include "core/clock.hpp"
-#include "core/log.hpp"
-#include "journal/config_entries.hpp"
-#include "os/entropy.hpp"
-#include "os/worker_pool.hpp"
 #include "replication/protocol.hpp"
+#include "server/core/clock.hpp"
+#include "server/core/log.hpp"
+#include "storage/journal/config_entries.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -6,11 +6,11 @@
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "broker/messages/replay.hpp"
-#include "core/clock.hpp"
-#include "recovery/diverged.hpp"
-#include "recovery/set_aside.hpp"
-#include "settings/item_diff.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
+#include "server/core/clock.hpp"
+#include "server/shared_config/item_diff.hpp"
+#include "storage/recovery/diverged.hpp"
+#include "storage/recovery/set_aside.hpp"
 
 #include <algorithm>
 #include <set>

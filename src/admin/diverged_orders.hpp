@@ -7,7 +7,7 @@
 #include "base/json.hpp"
 #include "base/result.hpp"
 #include "broker/operate.hpp"
-#include "journal/config_entries.hpp"
+#include "storage/journal/config_entries.hpp"
 
 #include <functional>
 #include <string>

@@ -1,7 +1,7 @@
 #include "admin/diverged_service.hpp"
 
-#include "os/entropy.hpp"
-#include "os/files.hpp"
+#include "base/os/entropy.hpp"
+#include "base/os/files.hpp"
 
 #include <algorithm>
 #include <utility>

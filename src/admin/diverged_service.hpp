@@ -15,8 +15,8 @@
 
 #include "admin/diverged_orders.hpp"
 #include "admin/handlers/context.hpp"
+#include "base/os/worker_thread.hpp"
 #include "broker/telemetry/problems.hpp"
-#include "os/worker_thread.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -8,8 +8,8 @@
 #include "admin/commands/command_handlers.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
-#include "pair/command_forwarder.hpp"
-#include "pair/forwarded_commands.hpp"
+#include "server/pair/command_forwarder.hpp"
+#include "server/pair/forwarded_commands.hpp"
 
 #include <string_view>
 #include <vector>

@@ -1,8 +1,8 @@
 #include "admin/password_checker.hpp"
 
 #include "access/accounts.hpp"
-#include "os/entropy.hpp"
-#include "os/thread_name.hpp"
+#include "base/os/entropy.hpp"
+#include "base/os/thread_name.hpp"
 
 #include <future>
 #include <memory>

@@ -3,8 +3,8 @@
 // hash. Owned by ConsoleService. Each call blocks: any thread but the core's.
 #pragma once
 
+#include "base/os/worker_pool.hpp"
 #include "base/result.hpp"
-#include "os/worker_pool.hpp"
 
 #include <atomic>
 #include <optional>

@@ -1,5 +1,5 @@
 // IPv4 and IPv6 addresses, networks and endpoints as plain values, and their text. Nothing here
-// resolves a name or touches a socket: os/socket_address.hpp converts to and from the kernel's
+// resolves a name or touches a socket: base/os/socket_address.hpp converts to and from the kernel's
 // structures. Pure.
 #pragma once
 

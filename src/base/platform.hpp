@@ -1,6 +1,6 @@
 // Platform says where the process runs, so that a message can give advice that works there. A
 // message never names systemd or a container runtime itself: it asks for an Advice, which is a row
-// of the table in platform.cpp. main() sets the platform once (os/platform_detection.hpp);
+// of the table in platform.cpp. main() sets the platform once (base/os/platform_detection.hpp);
 // afterwards any thread may read it.
 #pragma once
 

@@ -1,7 +1,7 @@
 // src/base holds the value types and small algorithms that every other layer may use: errors, time,
 // ids, text, bytes and a few containers. Nothing here knows about sessions or packets, and nothing
 // reads a clock, a file or a socket, so the broker's pure code and the simulator can depend on all
-// of it. Wrappers for system calls are in src/os.
+// of it. Wrappers for system calls are in src/base/os.
 //
 // Result is a value, or the Error that explains why there is none. The program does not use
 // exceptions. A failure that comes from outside (input, files, peers) is returned as an Error. A

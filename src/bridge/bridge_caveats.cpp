@@ -2,7 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "bridge/bridge_topics.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 

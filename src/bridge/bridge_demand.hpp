@@ -8,7 +8,7 @@
 
 #include "bridge/bridge_settings.hpp"
 #include "bridge/bridge_topics.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -6,7 +6,7 @@
 #include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_suspects.hpp"
 #include "bridge/bridge_topics.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -7,8 +7,8 @@
 #include "bridge/bridge_suspects.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "mqtt/encode.hpp"
+#include "mqtt/topic/name.hpp"
 #include "mqtt/via.hpp"
-#include "topic/name.hpp"
 
 #include <algorithm>
 #include <functional>

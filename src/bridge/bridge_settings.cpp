@@ -10,7 +10,7 @@
 #include "config/listeners/listener_parameters.hpp"
 #include "config/options/secret_values.hpp"
 #include "config/url.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -2,7 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "base/utf8.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <set>

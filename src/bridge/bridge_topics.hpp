@@ -36,7 +36,8 @@ std::optional<CarriedTopic> to_local_topic(const std::vector<BridgeTopic>& rows,
 
 // BridgeLineIndex finds the topic lines of one direction without reading them all. It holds the
 // local filters of outgoing lines, or the remote filters of incoming ones. The lines must outlive
-// it. The trees in src/topic cannot compare two filters, and RuleTree keeps one line per filter.
+// it. The trees in src/mqtt/topic cannot compare two filters, and RuleTree keeps one line per
+// filter.
 class BridgeLineIndex {
  public:
   using Predicate = std::function<bool(const BridgeTopic&)>;

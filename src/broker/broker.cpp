@@ -25,7 +25,7 @@
 #include "broker/telemetry/client_events.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 #include "broker/telemetry/sys.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <utility>

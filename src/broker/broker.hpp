@@ -18,7 +18,7 @@
 #include "broker/telemetry/counters.hpp"
 #include "broker/telemetry/drops.hpp"
 #include "broker/telemetry/trace.hpp"
-#include "session/state.hpp"
+#include "storage/state/state.hpp"
 
 #include <memory>
 #include <string>

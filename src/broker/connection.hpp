@@ -11,11 +11,11 @@
 #include "broker/bridging/site_loops.hpp"
 #include "broker/clients/admission.hpp"
 #include "broker/event.hpp"
-#include "journal/record.hpp"
 #include "mqtt/alias.hpp"
 #include "mqtt/packet.hpp"
-#include "topic/subscription.hpp"
-#include "topic/topic_tree.hpp"
+#include "mqtt/topic/subscription.hpp"
+#include "mqtt/topic/topic_tree.hpp"
+#include "storage/journal/record.hpp"
 
 #include <array>
 #include <deque>

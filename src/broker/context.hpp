@@ -36,7 +36,7 @@
 #include "broker/telemetry/topic_meter.hpp"
 #include "broker/telemetry/trace.hpp"
 #include "broker/telemetry/unmatched.hpp"
-#include "session/state.hpp"
+#include "storage/state/state.hpp"
 
 #include <compare>
 #include <deque>

@@ -5,8 +5,8 @@
 
 #include "base/commit_level.hpp"
 #include "broker/output.hpp"
-#include "journal/committed.hpp"
-#include "journal/record.hpp"
+#include "storage/journal/committed.hpp"
+#include "storage/journal/record.hpp"
 
 #include <array>
 #include <cstddef>

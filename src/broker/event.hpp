@@ -8,9 +8,9 @@
 #include "base/time.hpp"
 #include "broker/clients/transport_login.hpp"
 #include "broker/messages/fast_route.hpp"
-#include "journal/message.hpp"
 #include "mqtt/decode.hpp"
 #include "mqtt/packet.hpp"
+#include "storage/journal/message.hpp"
 
 #include <array>
 #include <chrono>

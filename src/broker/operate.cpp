@@ -5,7 +5,7 @@
 #include "broker/messages/queue_room.hpp"
 #include "broker/messages/retain.hpp"
 #include "broker/telemetry/roster.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <utility>
 #include <vector>

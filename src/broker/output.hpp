@@ -6,8 +6,8 @@
 #include "access/access.hpp"
 #include "base/ids.hpp"
 #include "broker/messages/fast_route.hpp"
-#include "journal/message.hpp"
 #include "mqtt/packet.hpp"
+#include "storage/journal/message.hpp"
 
 #include <cstddef>
 #include <cstdint>

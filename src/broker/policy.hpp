@@ -11,8 +11,8 @@
 #include "config/config.hpp"
 #include "config/listeners/listener_limits.hpp"
 #include "config/sync_policy.hpp"
-#include "journal/message.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
+#include "storage/journal/message.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -2,10 +2,10 @@
 
 #include "admin/commands/harm.hpp"
 #include "base/fmt.hpp"
+#include "base/os/unix_socket_file.hpp"
 #include "base/platform.hpp"
 #include "base/utf8.hpp"
 #include "cli/terminal.hpp"
-#include "os/unix_socket_file.hpp"
 #include "outbound/http_message.hpp"
 
 #include <algorithm>

@@ -4,9 +4,9 @@
 #pragma once
 
 #include "base/json.hpp"
+#include "base/os/path_owner.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "os/path_owner.hpp"
 
 #include <chrono>
 #include <functional>

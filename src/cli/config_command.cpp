@@ -2,6 +2,8 @@
 
 #include "admin/commands/harm.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
+#include "base/os/path_owner.hpp"
 #include "base/text.hpp"
 #include "cli/config_pull.hpp"
 #include "cli/data/offline.hpp"
@@ -13,10 +15,8 @@
 #include "config/text_files.hpp"
 #include "config/tls/pkcs12.hpp"
 #include "config/tls/tls_chain.hpp"
-#include "os/files.hpp"
-#include "os/path_owner.hpp"
-#include "settings/config_history.hpp"
-#include "settings/restrictions.hpp"
+#include "server/shared_config/config_history.hpp"
+#include "server/shared_config/restrictions.hpp"
 
 #include <filesystem>
 #include <set>

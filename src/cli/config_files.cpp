@@ -1,8 +1,8 @@
 #include "cli/config_files.hpp"
 
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
 #include "cli/service.hpp"
-#include "os/files.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -2,13 +2,13 @@
 
 #include "access/digest.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
+#include "base/os/path_owner.hpp"
 #include "bridge/bridge_text.hpp"
 #include "cli/output.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
-#include "os/files.hpp"
-#include "os/path_owner.hpp"
-#include "settings/config_items.hpp"
+#include "server/shared_config/config_items.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -3,6 +3,8 @@
 #include "admin/commands/acl_rows.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
+#include "base/os/files.hpp"
+#include "base/os/moment.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
@@ -28,9 +30,7 @@
 #include "cli/terminal.hpp"
 #include "config/options/options.hpp"
 #include "config/renames.hpp"
-#include "os/files.hpp"
-#include "os/moment.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <chrono>
 #include <cstdlib>

@@ -2,6 +2,7 @@
 // runs the commands, and cli/output.hpp has the exit statuses.
 #include "base/components.hpp"
 #include "base/fmt.hpp"
+#include "base/os/platform_detection.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
@@ -10,7 +11,6 @@
 #include "cli/dispatch.hpp"
 #include "cli/manual.hpp"
 #include "cli/output.hpp"
-#include "os/platform_detection.hpp"
 
 #include <algorithm>
 #include <exception>

@@ -4,6 +4,8 @@
 #include "access/new_users.hpp"
 #include "access/password_edit.hpp"
 #include "base/fmt.hpp"
+#include "base/os/entropy.hpp"
+#include "base/os/path_owner.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "cli/config_command.hpp"
@@ -13,9 +15,7 @@
 #include "cli/settings_source.hpp"
 #include "cli/terminal.hpp"
 #include "config/listeners/listener_auth.hpp"
-#include "os/entropy.hpp"
-#include "os/path_owner.hpp"
-#include "settings/user_items.hpp"
+#include "server/shared_config/user_items.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -6,9 +6,9 @@
 #pragma once
 
 #include "base/mailbox.hpp"
+#include "base/os/worker_thread.hpp"
 #include "base/result.hpp"
 #include "cli/drill.hpp"
-#include "os/worker_thread.hpp"
 
 #include <atomic>
 #include <chrono>

@@ -1,6 +1,9 @@
 #include "config/files.hpp"
 
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
+#include "base/os/path_owner.hpp"
+#include "base/os/socket_address.hpp"
 #include "base/platform.hpp"
 #include "config/admin_address.hpp"
 #include "config/config.hpp"
@@ -9,9 +12,6 @@
 #include "config/options/environment.hpp"
 #include "config/settings_file.hpp"
 #include "config/tls/listener_tls.hpp"
-#include "os/files.hpp"
-#include "os/path_owner.hpp"
-#include "os/socket_address.hpp"
 
 #include <array>
 #include <cctype>

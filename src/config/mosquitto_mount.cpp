@@ -1,8 +1,8 @@
 #include "config/mosquitto_mount.hpp"
 
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
 #include "base/platform.hpp"
-#include "os/files.hpp"
 
 #include <optional>
 

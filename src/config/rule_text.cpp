@@ -4,7 +4,7 @@
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "base/units.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // Defines which settings and files must be the same on both nodes, because clients would otherwise
 // notice a difference after a failover. All others belong to one machine. Shared settings that a
-// reload can change are replicated through the WAL (settings/config_items.hpp). The nodes compare
-// the remaining ones, and `tandemqctl pair` copies them. Pure functions; any thread.
+// reload can change are replicated through the WAL (server/shared_config/config_items.hpp). The
+// nodes compare the remaining ones, and `tandemqctl pair` copies them. Pure functions; any thread.
 #pragma once
 
 #include "config/config.hpp"

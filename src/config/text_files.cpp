@@ -2,10 +2,10 @@
 
 #include "base/base64.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
 #include "base/platform.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
-#include "os/files.hpp"
 
 #include <cerrno>
 #include <cstddef>

@@ -2,6 +2,8 @@
 
 #include "access/access.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
+#include "base/os/path_owner.hpp"
 #include "base/version.hpp"
 #include "base/wrap.hpp"
 #include "bridge/bridge_settings.hpp"
@@ -13,12 +15,10 @@
 #include "config/options/sample_config.hpp"
 #include "config/service_url.hpp"
 #include "config/settings_file.hpp"
-#include "core/data.hpp"
 #include "daemon/daemon_config.hpp"
+#include "daemon/node/first_users.hpp"
 #include "failover/membership.hpp"
-#include "node/first_users.hpp"
-#include "os/files.hpp"
-#include "os/path_owner.hpp"
+#include "server/core/data.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,5 @@
 // src/daemon is the entry point of tandemqd. It only parses the command line, sets up the process,
-// and builds a Node (src/node), so that everything else can be tested without main().
+// and builds a Node (src/daemon/node), so that everything else can be tested without main().
 //
 // This unit parses the command line, and produces the output of the options that do not start a
 // broker. main() prints that output. Used by the main thread; never throws.

@@ -1,13 +1,13 @@
 #include "daemon/daemon_config.hpp"
 
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
 #include "config/check.hpp"
 #include "config/files.hpp"
 #include "config/mosquitto_mount.hpp"
 #include "config/options/environment.hpp"
-#include "os/files.hpp"
-#include "settings/config_items.hpp"
-#include "settings/managed_items.hpp"
+#include "server/shared_config/config_items.hpp"
+#include "server/shared_config/managed_items.hpp"
 
 #include <algorithm>
 #include <string>

@@ -1,14 +1,14 @@
 // tandemqd reads the configuration, builds a Node and runs it. It exits with 0 after a requested
 // stop, and with 1 if it cannot start or an action such as --check-config finds an error.
 #include "base/components.hpp"
+#include "base/os/platform_detection.hpp"
+#include "base/os/process_limits.hpp"
 #include "base/platform.hpp"
 #include "config/files.hpp"
 #include "config/settings_file.hpp"
 #include "daemon/arguments.hpp"
+#include "daemon/node/first_users.hpp"
 #include "daemon/serve.hpp"
-#include "node/first_users.hpp"
-#include "os/platform_detection.hpp"
-#include "os/process_limits.hpp"
 
 #include <csignal>
 #include <cstdio>

@@ -72,7 +72,8 @@ struct Publish {
   QoS qos = QoS::at_most_once;
   bool retain = false;
   std::uint16_t packet_id = 0;  // Zero for QoS 0.
-  // Not on the wire: the payload was discarded (net/inbox.hpp), and `payload` holds the reason.
+  // Not on the wire: the payload was discarded (server/net/inbox.hpp), and `payload` holds the
+  // reason.
   bool too_large = false;
   // Not on the wire: a full queue blocked this packet earlier (broker/messages/block.hpp), so it
   // has already been counted.

@@ -2,9 +2,9 @@
 
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/files.hpp"
+#include "base/os/thread_name.hpp"
 #include "base/text.hpp"
-#include "os/files.hpp"
-#include "os/thread_name.hpp"
 #include "outbound/client_tls.hpp"
 
 #include <cstddef>

@@ -5,11 +5,11 @@
 // that new files may cure. Used on the one thread of its io_context, which must outlive it.
 #pragma once
 
+#include "base/os/worker_pool.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "config/kubernetes_config.hpp"
 #include "config/service_url.hpp"
-#include "os/worker_pool.hpp"
 #include "outbound/http_client.hpp"
 #include "outbound/kubernetes_message.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "base/utf8.hpp"
 #include "mqtt/decode.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <utility>

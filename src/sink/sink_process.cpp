@@ -1,8 +1,8 @@
 #include "sink/sink_process.hpp"
 
 #include "base/fmt.hpp"
+#include "base/os/process_limits.hpp"
 #include "base/utf8.hpp"
-#include "os/process_limits.hpp"
 
 #include <csignal>
 #include <cstdio>

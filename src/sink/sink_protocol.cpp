@@ -2,7 +2,7 @@
 
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -6,7 +6,7 @@
 #include "base/utf8.hpp"
 #include "config/key_value.hpp"
 #include "config/url.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 

@@ -1,9 +1,10 @@
 // StandbyReporter: tells a standby on this machine why the sink could not work after a failover, so
 // that `tandemqctl problems` shows standby_sink on both nodes. A primary and a single broker do not
-// listen. os/standby_report.hpp has the protocol. Owned by the sink; the thread of its io_context.
+// listen. base/os/standby_report.hpp has the protocol. Owned by the sink; the thread of its
+// io_context.
 #pragma once
 
-#include "os/standby_report.hpp"
+#include "base/os/standby_report.hpp"
 
 #include <cstdint>
 #include <string>

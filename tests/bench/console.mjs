@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { Browser, Pair, choose, debian } from '../console/pair.mjs';
+import { Browser, Pair, choose, debian } from '../e2e/console/pair.mjs';
 
 const { generate } = debian('mqtt-packet');
 const CLIENTS = 10_000;

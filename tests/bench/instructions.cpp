@@ -6,11 +6,11 @@
 #include "access/access.hpp"
 #include "access/acl.hpp"
 #include "config/config.hpp"
-#include "core/primary.hpp"
-#include "core/standby.hpp"
-#include "net/hub.hpp"
 #include "replication/channel.hpp"
 #include "replication/feed.hpp"
+#include "server/core/primary.hpp"
+#include "server/core/standby.hpp"
+#include "server/net/hub.hpp"
 #include "tests/bench/packets.hpp"
 
 #include <array>

@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "recovery/recover.hpp"
-#include "store/rocks_store.hpp"
+#include "storage/recovery/recover.hpp"
+#include "storage/store/rocks_store.hpp"
 #include "tests/bench/stats.hpp"
 
 namespace tandemq {

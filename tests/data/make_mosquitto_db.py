@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Makes a database with a mosquitto: make_mosquitto_db.py FILE [PROGRAM [SQLITE_PLUGIN]]
 
-The sessions of tests/data/mosquitto-*, which tests/migrate read. Message expiry and session expiry
-are absolute times in the file, so a new one needs a new "now" in its test. With the plugin of
-Mosquitto 2.1 FILE is a mosquitto.sqlite3; that Mosquitto is killed, so that wills are in the file.
+The sessions of tests/data/mosquitto-*, which tests/unit/admin/migrate read. Message expiry and
+session expiry are absolute times in the file, so a new one needs a new "now" in its test. With the
+plugin of Mosquitto 2.1 FILE is a mosquitto.sqlite3; that Mosquitto is killed, so that wills are in
+the file.
 """
 
 import contextlib

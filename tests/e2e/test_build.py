@@ -72,7 +72,7 @@ def test_the_second_edit_of_a_source_compiles_only_that_source(make, tmp_path):
     subprocess.run("git init -q && git add '*.cpp' && git -c user.name=a -c user.email=a@example.org "
                    "commit -qm first", shell=True, cwd=tmp_path, check=True,
                    env={"PATH": os.environ["PATH"]})
-    source = tmp_path / "src/node/node.cpp"
+    source = tmp_path / "src/daemon/node/node.cpp"
     original = source.read_text()
     make()
     source.write_text(original + "// First edit.\n")
@@ -80,7 +80,8 @@ def test_the_second_edit_of_a_source_compiles_only_that_source(make, tmp_path):
     source.write_text(original + "// Second edit.\n")
     assert units_in(make()) == {"cold/daemon.edited"}
     built = tmp_path / "build/release"
-    assert (built / "unity/cold/daemon.edited.cpp").read_text() == '#include "src/node/node.cpp"\n'
+    assert (built / "unity/cold/daemon.edited.cpp").read_text() == \
+        '#include "src/daemon/node/node.cpp"\n'
     source.write_text(original)
     assert units_in(make()) == {"cold/daemon"}
     assert b"edited" not in (built / "libtandemq.a").read_bytes()

@@ -5,7 +5,7 @@
 #include "access/acl_check.hpp"
 #include "access/lines.hpp"
 #include "base/ensure.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,9 +1,9 @@
 // The bytes of a version and of edits, as a damaged store or a standby may bring them, and any
 // content of a file, which must come back from its blocks unchanged.
 #include "base/ensure.hpp"
-#include "settings/config_history.hpp"
-#include "settings/item_diff.hpp"
-#include "settings/local_copies.hpp"
+#include "server/shared_config/config_history.hpp"
+#include "server/shared_config/item_diff.hpp"
+#include "server/shared_config/local_copies.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,9 +1,9 @@
 // Input: lines. The first is a topic, the others are filters, some of them shared. Whatever is
 // valid goes into the index and the tree, which have to agree with the naive match.
 #include "base/ensure.hpp"
-#include "topic/name.hpp"
-#include "topic/subscription_index.hpp"
-#include "topic/topic_tree.hpp"
+#include "mqtt/topic/name.hpp"
+#include "mqtt/topic/subscription_index.hpp"
+#include "mqtt/topic/topic_tree.hpp"
 
 #include <algorithm>
 #include <cstddef>

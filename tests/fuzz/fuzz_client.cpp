@@ -5,9 +5,9 @@
 #include "mqtt/decode.hpp"
 #include "mqtt/encode.hpp"
 #include "mqtt/frame.hpp"
-#include "tests/access/scram_client.hpp"
-#include "tests/net/proxy_headers.hpp"
-#include "tests/net/websocket/websocket_frames.hpp"
+#include "tests/unit/access/scram_client.hpp"
+#include "tests/unit/server/net/proxy_headers.hpp"
+#include "tests/unit/server/net/websocket/websocket_frames.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -5,7 +5,7 @@
 
 #include "base/wire.hpp"
 #include "mqtt/packet.hpp"
-#include "net/hub.hpp"
+#include "server/net/hub.hpp"
 
 #include <array>
 #include <cstddef>

@@ -3,12 +3,12 @@
 // node whose threads are busy, until a step lets them. At the end the State must be whole, and the
 // records alone must give the same one.
 #include "base/ensure.hpp"
-#include "core/primary.hpp"
-#include "net/hub.hpp"
-#include "store/bodies.hpp"
-#include "tests/core/replica.hpp"
+#include "server/core/primary.hpp"
+#include "server/net/hub.hpp"
+#include "storage/store/bodies.hpp"
 #include "tests/fuzz/fuzz_client.hpp"
-#include "tests/store/memory_store.hpp"
+#include "tests/unit/server/core/replica.hpp"
+#include "tests/unit/storage/store/memory_store.hpp"
 
 #include <algorithm>
 #include <cstring>

@@ -4,7 +4,7 @@
 #include "access/jwt.hpp"
 #include "base/base64.hpp"
 #include "base/ensure.hpp"
-#include "tests/access/signer.hpp"
+#include "tests/unit/access/signer.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,17 +1,17 @@
 // Feeds tandemq-kafka the bytes that it does not control: positions, records and settings. It also
 // feeds a standby the reports of sinks. The first byte of the input chooses the parser.
 #include "base/ensure.hpp"
+#include "base/os/descriptor.hpp"
+#include "base/os/standby_report.hpp"
 #include "base/text.hpp"
 #include "mqtt/decode.hpp"
 #include "mqtt/encode.hpp"
 #include "mqtt/identity.hpp"
-#include "os/descriptor.hpp"
-#include "os/standby_report.hpp"
+#include "mqtt/topic/name.hpp"
 #include "sink/kafka/export_position.hpp"
 #include "sink/kafka/importer.hpp"
 #include "sink/kafka/kafka_settings.hpp"
 #include "sink/kafka/record.hpp"
-#include "topic/name.hpp"
 
 #include <array>
 #include <cstddef>

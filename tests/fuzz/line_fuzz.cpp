@@ -1,7 +1,7 @@
 // Any text as a line of an export. What is refused is refused with a reason; what is accepted is
 // written as a line that is accepted again and written the same.
+#include "admin/migrate/line.hpp"
 #include "base/ensure.hpp"
-#include "migrate/line.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 // Any bytes as a mosquitto.db. Whatever they are, the lines that come of them can be imported: each
 // is accepted, and refers only to what stands before it.
+#include "admin/migrate/mosquitto/mosquitto_db.hpp"
 #include "base/ensure.hpp"
-#include "migrate/mosquitto/mosquitto_db.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 // A PROXY header is parsed from all that has come, again and again: what is found does not depend
 // on what follows it, on how it was cut, and it is bounded.
 #include "base/ensure.hpp"
-#include "net/proxy_header.hpp"
+#include "server/net/proxy_header.hpp"
 
 #include <cstddef>
 #include <cstdint>

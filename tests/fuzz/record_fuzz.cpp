@@ -2,7 +2,7 @@
 // mutations are reached, what opens must be sealed to the same bytes again.
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
-#include "journal/record.hpp"
+#include "storage/journal/record.hpp"
 
 #include <cstddef>
 #include <cstdint>

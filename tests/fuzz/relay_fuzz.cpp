@@ -1,7 +1,7 @@
 // No input is a proved relay header or response without the key. With the proof added, any fields
 // are read as they were written.
 #include "base/ensure.hpp"
-#include "net/relay/relay_protocol.hpp"
+#include "server/net/relay/relay_protocol.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,8 +1,8 @@
 // A header of a backup file, which root reads. The checksum is corrected first, or no input would
 // get past it.
 #include "base/ensure.hpp"
-#include "recovery/backup_file.hpp"
-#include "recovery/tar.hpp"
+#include "storage/recovery/backup_file.hpp"
+#include "storage/recovery/tar.hpp"
 
 #include <cstddef>
 #include <cstdint>

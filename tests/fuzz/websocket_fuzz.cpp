@@ -4,8 +4,8 @@
 // The input: u8 how large the pieces are, u8 what it is (even: from the request on, odd: frames
 // only), then the bytes.
 #include "base/ensure.hpp"
-#include "net/websocket/websocket_upgrade.hpp"
 #include "outbound/websocket_input.hpp"
+#include "server/net/websocket/websocket_upgrade.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,8 +1,8 @@
 // One bridge whose line is cut at every packet, or whose remote broker closes at messages.
 // TANDEMQ_SIM_ALL_LIMITS=1 runs every combination of the announced limits instead of a sample.
-#include "tests/broker/packets.hpp"
 #include "tests/sim/seeds.hpp"
 #include "tests/sim/sim_bridge.hpp"
+#include "tests/unit/broker/packets.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "tests/sim/bridge_simulation.hpp"
 
-#include "session/session.hpp"
+#include "storage/state/session.hpp"
 
 #include <algorithm>
 #include <utility>

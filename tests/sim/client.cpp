@@ -1,6 +1,6 @@
 #include "tests/sim/client.hpp"
 
-#include "tests/broker/packets.hpp"
+#include "tests/unit/broker/packets.hpp"
 
 #include <algorithm>
 #include <utility>

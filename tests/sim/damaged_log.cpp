@@ -1,7 +1,7 @@
 #include "tests/sim/damaged_log.hpp"
 
 #include "base/ensure.hpp"
-#include "store/wal.hpp"
+#include "storage/store/wal.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,7 +1,7 @@
 #include "tests/sim/far_side.hpp"
 
 #include "mqtt/encode.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 namespace tandemq::sim {
 

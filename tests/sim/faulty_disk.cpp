@@ -1,6 +1,6 @@
 #include "tests/sim/faulty_disk.hpp"
 
-#include "store/damage_report.hpp"
+#include "storage/store/damage_report.hpp"
 
 #include <utility>
 

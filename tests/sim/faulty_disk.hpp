@@ -3,7 +3,7 @@
 // Owned by a PairNode's process.
 #pragma once
 
-#include "store/store.hpp"
+#include "storage/store/store.hpp"
 
 #include <cstdint>
 

@@ -1,9 +1,9 @@
-// Front: the clients' connections to one broker process: what the network threads do (net/hub),
-// with Links in the place of sockets.
+// Front: the clients' connections to one broker process: what the network threads do
+// (server/net/hub), with Links in the place of sockets.
 // Owned by a simulation; ends with the process.
 #pragma once
 
-#include "core/primary.hpp"
+#include "server/core/primary.hpp"
 #include "tests/sim/link.hpp"
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 #include "tests/sim/ledger.hpp"
 
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <charconv>

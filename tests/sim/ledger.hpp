@@ -4,7 +4,7 @@
 #pragma once
 
 #include "mqtt/packet.hpp"
-#include "session/state.hpp"
+#include "storage/state/state.hpp"
 
 #include <cstdint>
 #include <deque>

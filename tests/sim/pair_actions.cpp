@@ -1,5 +1,5 @@
-// PairNode: what its PairController sees, and what it wants carried out: pair/pair_service, over
-// fences that take their time and fail, and a witness whose answers come late or never.
+// PairNode: what its PairController sees, and what it wants carried out: server/pair/pair_service,
+// over fences that take their time and fail, and a witness whose answers come late or never.
 #include "tests/sim/pair_node.hpp"
 
 #include "replication/last_acknowledged.hpp"
@@ -17,7 +17,7 @@ namespace {
 
 constexpr Milliseconds kWitnessTimeout = 300ms;
 constexpr Milliseconds kFenceMost = 400ms;
-constexpr Milliseconds kDiskLate = 500ms;  // As in core/disk_guard.
+constexpr Milliseconds kDiskLate = 500ms;  // As in server/core/disk_guard.
 
 }  // namespace
 

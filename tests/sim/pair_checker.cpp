@@ -1,6 +1,6 @@
 #include "tests/sim/pair_checker.hpp"
 
-#include "journal/acknowledgements.hpp"
+#include "storage/journal/acknowledgements.hpp"
 
 #include <algorithm>
 #include <set>

@@ -6,10 +6,10 @@
 
 #include "config/config.hpp"
 #include "failover/witness/witness.hpp"
-#include "journal/committed.hpp"
-#include "journal/record.hpp"
 #include "replication/node_state.hpp"
 #include "replication/protocol.hpp"
+#include "storage/journal/committed.hpp"
+#include "storage/journal/record.hpp"
 #include "tests/sim/peer_net.hpp"
 
 #include <array>
@@ -69,7 +69,8 @@ class PairChecker {
   [[nodiscard]] const std::vector<std::string>& findings() const { return findings_; }
   [[nodiscard]] bool contains(const Position& end, const Position& record) const;
   [[nodiscard]] const Position& last_released() const { return released_; }
-  // Returns the last released record that a client relies on; see journal/acknowledgements.hpp.
+  // Returns the last released record that a client relies on; see
+  // storage/journal/acknowledgements.hpp.
   [[nodiscard]] const Position& last_acknowledged() const { return acknowledged_; }
 
   struct Counts {

@@ -1,4 +1,4 @@
-// Damaged stores: what core/data does about them, and when the random runs cause them.
+// Damaged stores: what server/core/data does about them, and when the random runs cause them.
 #include "tests/sim/pair_simulation.hpp"
 
 #include "broker/step.hpp"

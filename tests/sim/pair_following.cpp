@@ -1,4 +1,4 @@
-// PairNode as the standby: pair/log_receiver, pair/snapshot_receiver.
+// PairNode as the standby: server/pair/log_receiver, server/pair/snapshot_receiver.
 #include "tests/sim/pair_node.hpp"
 
 #include <algorithm>

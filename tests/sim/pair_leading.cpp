@@ -1,4 +1,5 @@
-// PairNode as the primary, and how it becomes one: node/node_roles, pair/log_sender, core/runner.
+// PairNode as the primary, and how it becomes one: daemon/node/node_roles, server/pair/log_sender,
+// server/core/runner.
 #include "base/ensure.hpp"
 #include "tests/sim/pair_node.hpp"
 

@@ -54,7 +54,7 @@ Result<void> PairNode::write(const NodeState& next) {
   return {};
 }
 
-// As pair/log_receiver: a node that cannot write down what it must know does not answer.
+// As server/pair/log_receiver: a node that cannot write down what it must know does not answer.
 bool PairNode::require(const Result<void>& written) {
   if (written) return true;
   tell("cannot write node.state: " + written.error().text);
@@ -65,7 +65,7 @@ bool PairNode::require(const Result<void>& written) {
 
 // ---------------------------------------------------------------- the process
 
-// As core/data does it.
+// As server/core/data does it.
 void PairNode::place_snapshot() {
   if (file_.sync == NodeState::Sync::receiving) {
     snapshot_store_.reset();

@@ -1,23 +1,22 @@
 // PairNode: one node of two in the simulator: the real PairController, Primary and Standby over a
 // MemoryStore, wires that are slow, and threads that take their time. It carries actions out as
-// pair/pair_service does, and decides nothing. What survives the process is the store, node.state
-// and a full sync under way.
+// server/pair/pair_service does, and decides nothing. What survives the process is the store,
+// node.state and a full sync under way.
 // Owned by one PairSimulation.
 #pragma once
 
 #include "base/time.hpp"
-#include "core/primary.hpp"
-#include "core/standby.hpp"
 #include "failover/probes/gateway_record.hpp"
 #include "failover/probes/heartbeat.hpp"
 #include "failover/verdict.hpp"
-#include "recovery/recover.hpp"
 #include "replication/feed.hpp"
 #include "replication/feed_source.hpp"
 #include "replication/log_rescue.hpp"
 #include "replication/node_file.hpp"
 #include "replication/snapshot.hpp"
-#include "tests/failover/witness/memory_witness.hpp"
+#include "server/core/primary.hpp"
+#include "server/core/standby.hpp"
+#include "storage/recovery/recover.hpp"
 #include "tests/sim/damaged_log.hpp"
 #include "tests/sim/faulty_controller.hpp"
 #include "tests/sim/faulty_disk.hpp"
@@ -27,7 +26,8 @@
 #include "tests/sim/peer_net.hpp"
 #include "tests/sim/slow_reader.hpp"
 #include "tests/sim/slow_writer.hpp"
-#include "tests/store/memory_store.hpp"
+#include "tests/unit/failover/witness/memory_witness.hpp"
+#include "tests/unit/storage/store/memory_store.hpp"
 
 #include <array>
 #include <deque>

@@ -45,7 +45,7 @@ void PairNode::tell_news() {
   if (life_->heartbeat && life_->said != life_->controller->own_beat()) send_beat();
 }
 
-// As pair/peer_status_exchange: the first Readiness follows the Welcome.
+// As server/pair/peer_status_exchange: the first Readiness follows the Welcome.
 void PairNode::report() {
   Life& life = *life_;
   if (!world_.plan.reports) return;

@@ -1,6 +1,6 @@
 #include "tests/sim/pair_stage.hpp"
 
-#include "session/session.hpp"
+#include "storage/state/session.hpp"
 
 #include <algorithm>
 #include <array>

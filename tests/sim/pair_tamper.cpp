@@ -1,5 +1,5 @@
 // PairNode: its deliberate faults (PairFault), where more than a condition is needed.
-#include "session/rows.hpp"
+#include "storage/state/rows.hpp"
 #include "tests/sim/pair_node.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "tests/sim/plan.hpp"
 
-#include "session/session.hpp"
+#include "storage/state/session.hpp"
 
 #include <array>
 #include <set>

@@ -3,7 +3,7 @@
 #include "broker/bridging/bridge_seed.hpp"
 #include "broker/operate.hpp"
 #include "mqtt/via.hpp"
-#include "net/bridge_session.hpp"
+#include "server/net/bridge_session.hpp"
 
 #include <iterator>
 #include <string>
@@ -103,7 +103,7 @@ void SimBridge::take(Link* link, bool from_there, std::size_t count, Instant now
   if (link->closed && link->down.empty()) protocol_->fail("a broker has closed the connection");
 }
 
-// As net/bridges does it.
+// As server/net/bridges does it.
 void SimBridge::compare(Instant now) {
   const auto question = protocol_->take_comparison_request();
   if (!question) return;

@@ -115,7 +115,7 @@ void Simulation::run_reader() {
   finish_batch();
 }
 
-// As core/runner does it.
+// As server/core/runner does it.
 void Simulation::finish_batch() {
   if (primary_->next_due() <= now_) primary_->tick(now_);
   if (auto record = primary_->seal(now_, false)) {

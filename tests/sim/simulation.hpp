@@ -3,9 +3,8 @@
 // disk may be gone. All of it follows from the seed.
 #pragma once
 
-#include "core/primary.hpp"
-#include "recovery/recover.hpp"
-#include "tests/core/replica.hpp"
+#include "server/core/primary.hpp"
+#include "storage/recovery/recover.hpp"
 #include "tests/sim/client.hpp"
 #include "tests/sim/front.hpp"
 #include "tests/sim/ledger.hpp"
@@ -13,7 +12,8 @@
 #include "tests/sim/seeded_random.hpp"
 #include "tests/sim/slow_reader.hpp"
 #include "tests/sim/slow_writer.hpp"
-#include "tests/store/memory_store.hpp"
+#include "tests/unit/server/core/replica.hpp"
+#include "tests/unit/storage/store/memory_store.hpp"
 
 #include <memory>
 #include <optional>

@@ -4,7 +4,7 @@
 // Owned by a BridgeSimulation.
 #pragma once
 
-#include "core/primary.hpp"
+#include "server/core/primary.hpp"
 #include "tests/sim/front.hpp"
 #include "tests/sim/seeded_random.hpp"
 
@@ -25,7 +25,7 @@ class Site {
   void run(Instant now, bool all);
   // Every connection is lost first.
   void fail_over(Instant now);
-  // Ends a batch, as core/runner does it.
+  // Ends a batch, as server/core/runner does it.
   void finish(Instant now, bool all);
 
   [[nodiscard]] Primary& primary() { return *primary_; }

@@ -1,10 +1,10 @@
-// SlowReader: the thread that reads bodies back (core/body_reader) in virtual time: a request is
-// read from the tables at one time and answered at another, in order.
+// SlowReader: the thread that reads bodies back (server/core/body_reader) in virtual time: a
+// request is read from the tables at one time and answered at another, in order.
 // Owned by a simulation; ends with the process.
 #pragma once
 
-#include "core/primary.hpp"
-#include "store/bodies.hpp"
+#include "server/core/primary.hpp"
+#include "storage/store/bodies.hpp"
 #include "tests/sim/seeded_random.hpp"
 
 #include <cstdint>

@@ -1,12 +1,12 @@
-// SlowWriter: the writer thread (core/committer) in virtual time. It does one thing at a time, a
-// write, a sync, a report or a trim, and each takes a while, so that the power may fail between any
-// two. With a Fault it is a wrong one: the checkers must notice.
+// SlowWriter: the writer thread (server/core/committer) in virtual time. It does one thing at a
+// time, a write, a sync, a report or a trim, and each takes a while, so that the power may fail
+// between any two. With a Fault it is a wrong one: the checkers must notice.
 // Owned by one Simulation; ends with the power.
 #pragma once
 
 #include "base/time.hpp"
 #include "tests/sim/seeded_random.hpp"
-#include "tests/store/memory_store.hpp"
+#include "tests/unit/storage/store/memory_store.hpp"
 
 #include <cstdint>
 #include <deque>

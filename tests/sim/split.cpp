@@ -3,11 +3,11 @@
 #include "admin/diverged_orders.hpp"
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
 #include "base/text.hpp"
-#include "os/files.hpp"
-#include "pair/lost_tail.hpp"
-#include "recovery/diverged.hpp"
-#include "recovery/set_aside.hpp"
+#include "server/pair/lost_tail.hpp"
+#include "storage/recovery/diverged.hpp"
+#include "storage/recovery/set_aside.hpp"
 #include "tests/sim/split_clients.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "tests/sim/split_clients.hpp"
 
 #include "base/text.hpp"
-#include "tests/broker/packets.hpp"
+#include "tests/unit/broker/packets.hpp"
 
 #include <algorithm>
 #include <utility>

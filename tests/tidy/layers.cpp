@@ -17,12 +17,12 @@ constexpr std::array kLibraries = {
     Library{"boost/program_options", "src/config/"},
     Library{"boost/intrusive", "src/"},
     Library{"boost/beast", "src/outbound/http_message"},
-    Library{"rocksdb/", "src/store/rocks_store"},
-    Library{"sqlite3", "src/os/sqlite"},
+    Library{"rocksdb/", "src/storage/store/rocks_store"},
+    Library{"sqlite3", "src/base/os/sqlite"},
     Library{"librdkafka/", "src/sink/kafka/rdkafka_"},
     Library{"curl/", "src/outbound/curl_transfer"},
     Library{"fmt/core.h", "src/base/fmt"},
-    Library{"spdlog/", "src/node/log_output"},
+    Library{"spdlog/", "src/daemon/node/log_output"},
     Library{"doctest/", "tests/"},
 };
 
@@ -49,16 +49,19 @@ bool parse_purity(std::string_view text, Layer& layer) {
   return true;
 }
 
-std::string layer_named_by(std::string_view include) {
-  return std::string(include.substr(0, include.find('/')));
-}
-
 }  // namespace
 
 const Layer* Layers::find(std::string_view name) const {
   const auto found = std::find_if(rows.begin(), rows.end(),
                                   [&](const Layer& layer) { return layer.name == name; });
   return found == rows.end() ? nullptr : &*found;
+}
+
+const Layer* Layers::containing(std::string_view name) const {
+  const std::size_t slash = name.rfind('/');
+  if (slash == std::string_view::npos) return nullptr;
+  const Layer* layer = find(name.substr(0, slash));
+  return layer != nullptr ? layer : containing(name.substr(0, slash));
 }
 
 bool Layers::reaches(std::string_view from, std::string_view to) const {
@@ -70,7 +73,7 @@ bool Layers::reaches(std::string_view from, std::string_view to) const {
 }
 
 bool Layers::is_pure(const Source& source) const {
-  const Layer* layer = find(source.layer());
+  const Layer* layer = containing(source.include_name());
   if (layer == nullptr || !layer->pure) return false;
   return std::find(layer->shells.begin(), layer->shells.end(), source.stem()) ==
          layer->shells.end();
@@ -104,28 +107,37 @@ Layers parse_layers(std::string_view table) {
 
 Findings check_directories(const Layers& layers, const std::vector<std::string>& directories) {
   Findings findings;
-  for (const std::string& directory : directories)
-    if (layers.find(directory) == nullptr)
+  for (const std::string& directory : directories) {
+    const auto is_inside = [&](const Layer& layer) {
+      return layer.name.substr(0, layer.name.find('/')) == directory;
+    };
+    if (std::none_of(layers.rows.begin(), layers.rows.end(), is_inside))
       findings.push_back({std::string(kTable), 0, "no row for the directory " + directory});
+  }
   return findings;
 }
 
 Findings check_includes(const Layers& layers, const Source& source) {
   Findings findings;
-  const std::string layer(source.layer());
-  if (layer.empty()) return findings;
+  const std::string name(source.include_name());
+  if (name.empty()) return findings;
+  const Layer* layer = layers.containing(name);
+  if (layer == nullptr) {
+    findings.push_back({source.path, 0, "its directory has no row in " + std::string(kTable)});
+    return findings;
+  }
   const std::vector<Include> includes = includes_of(source);
   for (const Include& include : includes) {
     if (!include.ours) continue;
-    const std::string below = layer_named_by(include.name);
-    if (layers.find(below) == nullptr) {
+    const Layer* below = layers.containing(include.name);
+    if (below == nullptr) {
       findings.push_back({source.path, include.line, "names no layer: " + include.name});
-    } else if (!layers.reaches(layer, below)) {
-      findings.push_back({source.path, include.line, layer + " does not stand on " + below});
+    } else if (!layers.reaches(layer->name, below->name)) {
+      findings.push_back(
+          {source.path, include.line, layer->name + " does not stand on " + below->name});
     }
   }
-  const std::size_t begin = source.path.find(layer + "/");
-  const std::string own = source.path.substr(begin, source.path.rfind('.') - begin) + ".hpp";
+  const std::string own = name.substr(0, name.rfind('.')) + ".hpp";
   for (const Include& include : includes)
     if (include.name == own && &include != &includes.front())
       findings.push_back({source.path, include.line, "its own header comes first"});

@@ -22,13 +22,15 @@ struct Layers {
   Findings findings;        // Errors in the table itself.
 
   [[nodiscard]] const Layer* find(std::string_view name) const;
+  // Returns the innermost layer that contains a file such as base/os/files.hpp, or null.
+  [[nodiscard]] const Layer* containing(std::string_view name) const;
   [[nodiscard]] bool reaches(std::string_view from, std::string_view to) const;
   [[nodiscard]] bool is_pure(const Source& source) const;
 };
 
 Layers parse_layers(std::string_view table);
 
-// Each directory has a row.
+// Each directory has a row, or a subdirectory with a row.
 Findings check_directories(const Layers& layers, const std::vector<std::string>& directories);
 
 // Layers, the form of an include, and the own header first.

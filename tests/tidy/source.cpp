@@ -84,10 +84,10 @@ std::string_view Source::directory() const {
   return std::string_view(path).substr(0, end_or(path.rfind('/'), 0));
 }
 
-std::string_view Source::layer() const {
-  const std::string_view below = under("src") ? std::string_view(path).substr(4) : path;
-  if (!under("src") && !under("replication") && !under("failover")) return {};
-  return below.substr(0, below.find('/'));
+std::string_view Source::include_name() const {
+  if (under("src")) return std::string_view(path).substr(4);
+  if (under("replication") || under("failover")) return path;
+  return {};
 }
 
 std::string_view Source::stem() const {

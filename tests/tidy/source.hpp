@@ -18,9 +18,9 @@ struct Source {
   std::string code;
 
   [[nodiscard]] bool under(std::string_view directory) const;
-  [[nodiscard]] std::string_view directory() const;  // src/base
-  [[nodiscard]] std::string_view layer() const;      // base; replication; empty outside the layers.
-  [[nodiscard]] std::string_view stem() const;       // wire
+  [[nodiscard]] std::string_view directory() const;     // src/base
+  [[nodiscard]] std::string_view include_name() const;  // base/wire.cpp; empty for a test.
+  [[nodiscard]] std::string_view stem() const;          // wire
   [[nodiscard]] bool is_header() const;
 };
 

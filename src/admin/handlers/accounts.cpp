@@ -4,7 +4,7 @@
 #include "admin/handlers/config_edit.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "base/base64.hpp"
-#include "os/entropy.hpp"
+#include "base/os/entropy.hpp"
 
 #include <cstdint>
 #include <functional>

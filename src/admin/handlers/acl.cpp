@@ -13,11 +13,11 @@
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "broker/clients/denied_subscriptions.hpp"
+#include "broker/diagnostics/rule_preview.hpp"
 #include "broker/telemetry/client_events.hpp"
-#include "diagnostics/rule_preview.hpp"
-#include "settings/config_items.hpp"
-#include "settings/managed_items.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
+#include "server/shared_config/config_items.hpp"
+#include "server/shared_config/managed_items.hpp"
 
 #include <chrono>
 #include <functional>

@@ -4,9 +4,9 @@
 #pragma once
 
 #include "admin/handlers/stream_buffer.hpp"
-#include "core/primary.hpp"
-#include "core/runner.hpp"
-#include "net/connection_slots.hpp"
+#include "server/core/primary.hpp"
+#include "server/core/runner.hpp"
+#include "server/net/connection_slots.hpp"
 
 #include <cstddef>
 #include <cstdint>

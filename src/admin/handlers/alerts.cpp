@@ -3,11 +3,11 @@
 #include "admin/handlers/config_edit.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/timeline_query.hpp"
-#include "alert/alert_service.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/options/options.hpp"
-#include "settings/setting_edits.hpp"
+#include "server/alert/alert_service.hpp"
+#include "server/shared_config/setting_edits.hpp"
 
 #include <cstddef>
 #include <future>

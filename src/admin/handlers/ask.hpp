@@ -8,7 +8,7 @@
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "broker/step.hpp"
-#include "core/runner.hpp"
+#include "server/core/runner.hpp"
 
 #include <functional>
 #include <future>

@@ -4,6 +4,7 @@
 #include "admin/handlers/handlers.hpp"
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
+#include "base/os/entropy.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
 #include "bridge/bridge_settings.hpp"
@@ -13,10 +14,9 @@
 #include "broker/bridging/refused_messages.hpp"
 #include "broker/bridging/site.hpp"
 #include "broker/operate.hpp"
-#include "net/bridge_session.hpp"
-#include "os/entropy.hpp"
-#include "settings/managed_items.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
+#include "server/net/bridge_session.hpp"
+#include "server/shared_config/managed_items.hpp"
 
 #include <algorithm>
 #include <chrono>

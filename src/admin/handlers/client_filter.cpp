@@ -3,8 +3,8 @@
 #include "base/excerpt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
-#include "diagnostics/problem_watch.hpp"
-#include "topic/name.hpp"
+#include "broker/diagnostics/problem_watch.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <cstring>

@@ -6,8 +6,8 @@
 #include "base/json.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "diagnostics/devices.hpp"
-#include "diagnostics/inspect.hpp"
+#include "broker/diagnostics/devices.hpp"
+#include "broker/diagnostics/inspect.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -4,9 +4,9 @@
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
 #include "base/text.hpp"
+#include "broker/diagnostics/inspect.hpp"
 #include "broker/operate.hpp"
-#include "diagnostics/inspect.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <atomic>
 #include <memory>

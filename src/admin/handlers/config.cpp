@@ -6,8 +6,8 @@
 #include "config/old_settings.hpp"
 #include "config/options/options.hpp"
 #include "config/options/secret_values.hpp"
-#include "settings/managed_items.hpp"
-#include "settings/setting_edits.hpp"
+#include "server/shared_config/managed_items.hpp"
+#include "server/shared_config/setting_edits.hpp"
 
 #include <string>
 #include <string_view>

@@ -1,5 +1,5 @@
 // config_edit: how a handler reads and changes the shared configuration
-// (settings/config_items.hpp).
+// (server/shared_config/config_items.hpp).
 //
 // To read an item, call read_config(), and then item() of the result.
 //
@@ -23,8 +23,8 @@
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "config/config.hpp"
-#include "journal/config_entries.hpp"
-#include "settings/config_history.hpp"
+#include "server/shared_config/config_history.hpp"
+#include "storage/journal/config_entries.hpp"
 
 #include <functional>
 #include <memory>

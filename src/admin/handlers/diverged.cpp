@@ -1,6 +1,6 @@
 // Handlers for `diverged`: the tails that were cut off the log of either node. DivergedService
 // executes the commands that change them.
-#include "recovery/diverged.hpp"
+#include "storage/recovery/diverged.hpp"
 #include "admin/diverged_service.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/diverged_rows.hpp"

@@ -1,8 +1,8 @@
 #include "admin/handlers/diverged_rows.hpp"
 
 #include "base/fmt.hpp"
-#include "journal/config_entries.hpp"
-#include "topic/subscription.hpp"
+#include "mqtt/topic/subscription.hpp"
+#include "storage/journal/config_entries.hpp"
 
 #include <cstdint>
 #include <utility>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/json.hpp"
-#include "journal/record.hpp"
+#include "storage/journal/record.hpp"
 
 #include <map>
 #include <string>

@@ -2,7 +2,7 @@
 // notes. The events have three sources: the History of recent packets, the log and the timeline.
 // The core thread supplies the History page by page, and the others are read on the request's
 // thread. All times are log time.
-#include "diagnostics/explain.hpp"
+#include "broker/diagnostics/explain.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/client_filter.hpp"
 #include "admin/handlers/handlers.hpp"
@@ -13,12 +13,12 @@
 #include "base/ip_address.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
-#include "core/clock.hpp"
-#include "diagnostics/problem_watch.hpp"
-#include "diagnostics/topic_trail.hpp"
-#include "timeline/entry.hpp"
-#include "topic/name.hpp"
-#include "topic/near_miss.hpp"
+#include "broker/diagnostics/problem_watch.hpp"
+#include "broker/diagnostics/topic_trail.hpp"
+#include "mqtt/topic/name.hpp"
+#include "mqtt/topic/near_miss.hpp"
+#include "server/core/clock.hpp"
+#include "storage/timeline/entry.hpp"
 
 #include <algorithm>
 #include <cstddef>

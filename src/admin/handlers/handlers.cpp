@@ -2,8 +2,8 @@
 
 #include "admin/handlers/ask.hpp"
 #include "admin/monitoring/health.hpp"
-#include "core/body_reader.hpp"
-#include "core/clock.hpp"
+#include "server/core/body_reader.hpp"
+#include "server/core/clock.hpp"
 
 #include <utility>
 

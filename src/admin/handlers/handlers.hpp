@@ -12,7 +12,7 @@
 #include "admin/handlers/context.hpp"
 #include "admin/http/http_server.hpp"
 #include "base/time.hpp"
-#include "diagnostics/inspect.hpp"
+#include "broker/diagnostics/inspect.hpp"
 
 #include <cstdint>
 #include <map>

@@ -9,11 +9,11 @@
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
-#include "diagnostics/devices.hpp"
-#include "diagnostics/inspect.hpp"
-#include "diagnostics/sparkplug_report.hpp"
-#include "diagnostics/traffic.hpp"
-#include "topic/name.hpp"
+#include "broker/diagnostics/devices.hpp"
+#include "broker/diagnostics/inspect.hpp"
+#include "broker/diagnostics/sparkplug_report.hpp"
+#include "broker/diagnostics/traffic.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <map>

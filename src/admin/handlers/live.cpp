@@ -2,7 +2,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <memory>
 #include <optional>

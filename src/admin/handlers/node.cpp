@@ -4,13 +4,13 @@
 #include "admin/handlers/reports.hpp"
 #include "admin/handlers/timeline_query.hpp"
 #include "base/fmt.hpp"
+#include "base/os/process_limits.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
-#include "core/disk_guard.hpp"
-#include "diagnostics/inspect.hpp"
-#include "os/process_limits.hpp"
-#include "timeline/samples.hpp"
+#include "broker/diagnostics/inspect.hpp"
+#include "server/core/disk_guard.hpp"
+#include "storage/timeline/samples.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -2,11 +2,11 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
 #include "base/text.hpp"
 #include "config/config.hpp"
 #include "config/witness_address.hpp"
 #include "failover/witness/witness_protocol.hpp"
-#include "os/files.hpp"
 #include "replication/comparison.hpp"
 
 #include <chrono>

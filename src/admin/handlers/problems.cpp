@@ -4,8 +4,8 @@
 #include "admin/handlers/timeline_query.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
-#include "core/clock.hpp"
-#include "diagnostics/problem_history.hpp"
+#include "broker/diagnostics/problem_history.hpp"
+#include "server/core/clock.hpp"
 
 #include <algorithm>
 #include <map>

@@ -2,7 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "config/rule_text.hpp"
-#include "core/clock.hpp"
+#include "server/core/clock.hpp"
 
 #include <string>
 #include <string_view>

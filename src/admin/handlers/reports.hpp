@@ -4,7 +4,7 @@
 
 #include "admin/handlers/stream_buffer.hpp"
 #include "base/json.hpp"
-#include "diagnostics/inspect.hpp"
+#include "broker/diagnostics/inspect.hpp"
 
 #include <cstddef>
 

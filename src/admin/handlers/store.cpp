@@ -4,15 +4,15 @@
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/mailbox.hpp"
+#include "base/os/entropy.hpp"
+#include "base/os/files.hpp"
+#include "base/os/semaphore.hpp"
 #include "base/text.hpp"
-#include "core/disk_guard.hpp"
-#include "os/entropy.hpp"
-#include "os/files.hpp"
-#include "os/semaphore.hpp"
-#include "recovery/backup.hpp"
-#include "recovery/backup_file.hpp"
-#include "recovery/backup_status.hpp"
-#include "recovery/reports.hpp"
+#include "server/core/disk_guard.hpp"
+#include "storage/recovery/backup.hpp"
+#include "storage/recovery/backup_file.hpp"
+#include "storage/recovery/backup_status.hpp"
+#include "storage/recovery/reports.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -4,10 +4,10 @@
 #pragma once
 
 #include "base/mailbox.hpp"
+#include "base/os/semaphore.hpp"
 #include "base/time.hpp"
 #include "broker/telemetry/trace.hpp"
-#include "journal/message.hpp"
-#include "os/semaphore.hpp"
+#include "storage/journal/message.hpp"
 
 #include <atomic>
 #include <cstddef>

@@ -3,9 +3,9 @@
 #include "admin/handlers/ask.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
+#include "base/os/moment.hpp"
 #include "base/text.hpp"
-#include "core/clock.hpp"
-#include "os/moment.hpp"
+#include "server/core/clock.hpp"
 
 #include <utility>
 

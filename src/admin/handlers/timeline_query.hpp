@@ -5,8 +5,8 @@
 #include "admin/handlers/context.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
-#include "diagnostics/devices.hpp"
-#include "timeline/entry.hpp"
+#include "broker/diagnostics/devices.hpp"
+#include "storage/timeline/entry.hpp"
 
 #include <memory>
 #include <string>

@@ -7,8 +7,8 @@
 #include "config/tls/listener_tls.hpp"
 #include "config/tls/pkcs12.hpp"
 #include "config/tls/tls_chain.hpp"
-#include "settings/config_items.hpp"
-#include "settings/managed_items.hpp"
+#include "server/shared_config/config_items.hpp"
+#include "server/shared_config/managed_items.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -1,16 +1,16 @@
 // Handlers that watch the traffic: `topics ...` and `clients top`.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
+#include "admin/migrate/line_fields.hpp"
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/utf8.hpp"
+#include "broker/diagnostics/topic_branches.hpp"
+#include "broker/diagnostics/traffic.hpp"
 #include "broker/telemetry/topic_meter.hpp"
-#include "core/clock.hpp"
-#include "diagnostics/topic_branches.hpp"
-#include "diagnostics/traffic.hpp"
-#include "migrate/line_fields.hpp"
-#include "topic/sparkplug_decoder.hpp"
-#include "topic/sparkplug_topic.hpp"
+#include "mqtt/topic/sparkplug_decoder.hpp"
+#include "mqtt/topic/sparkplug_topic.hpp"
+#include "server/core/clock.hpp"
 
 #include <algorithm>
 #include <chrono>

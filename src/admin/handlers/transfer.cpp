@@ -1,12 +1,12 @@
 // Handlers for `export` and `import lines`.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
+#include "admin/migrate/export.hpp"
+#include "admin/migrate/import_coordinator.hpp"
 #include "base/fmt.hpp"
 #include "base/version.hpp"
-#include "core/body_reader.hpp"
-#include "core/clock.hpp"
-#include "migrate/export.hpp"
-#include "migrate/import_coordinator.hpp"
+#include "server/core/body_reader.hpp"
+#include "server/core/clock.hpp"
 
 #include <memory>
 #include <utility>

@@ -5,9 +5,9 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/config_edit.hpp"
 #include "admin/handlers/handlers.hpp"
-#include "os/entropy.hpp"
-#include "settings/managed_items.hpp"
-#include "settings/user_items.hpp"
+#include "base/os/entropy.hpp"
+#include "server/shared_config/managed_items.hpp"
+#include "server/shared_config/user_items.hpp"
 
 #include <algorithm>
 #include <cstdint>

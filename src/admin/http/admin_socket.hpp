@@ -3,9 +3,9 @@
 // core thread.
 #pragma once
 
+#include "base/os/descriptor.hpp"
+#include "base/os/unix_socket_file.hpp"
 #include "base/result.hpp"
-#include "os/descriptor.hpp"
-#include "os/unix_socket_file.hpp"
 
 #include <string>
 

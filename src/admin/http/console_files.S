@@ -1,4 +1,4 @@
-/* The files of the web console, as they are in src/console/built. See console_files.cpp. */
+/* The files of the web console, as they are in src/admin/console/built. See console_files.cpp. */
 .macro file name, path
   .global \name
   .global \name\()_end
@@ -9,8 +9,8 @@
 .endm
 
 .section .rodata
-file tandemq_console_index, "src/console/built/index.html"
-file tandemq_console_script, "src/console/built/app.js"
-file tandemq_console_style, "src/console/built/style.css"
+file tandemq_console_index, "src/admin/console/built/index.html"
+file tandemq_console_script, "src/admin/console/built/app.js"
+file tandemq_console_style, "src/admin/console/built/style.css"
 
 .section .note.GNU-stack,"",%progbits

@@ -1,5 +1,5 @@
-// console_files: the web console's files, which the build embeds from src/console/built. Constants;
-// any thread.
+// console_files: the web console's files, which the build embeds from src/admin/console/built.
+// Constants; any thread.
 #pragma once
 
 #include <string>

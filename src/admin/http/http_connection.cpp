@@ -1,7 +1,7 @@
 #include "admin/http/http_connection.hpp"
 
 #include "base/ip_address.hpp"
-#include "os/socket_address.hpp"
+#include "base/os/socket_address.hpp"
 #include "outbound/http_message.hpp"
 
 #include <algorithm>

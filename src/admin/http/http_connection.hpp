@@ -5,8 +5,8 @@
 
 #include "admin/http/incoming_request.hpp"
 #include "admin/http/outgoing_response.hpp"
+#include "base/os/descriptor.hpp"
 #include "base/time.hpp"
-#include "os/descriptor.hpp"
 
 #include <array>
 #include <atomic>

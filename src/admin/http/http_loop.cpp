@@ -1,7 +1,7 @@
 #include "admin/http/http_loop.hpp"
 
 #include "access/login_throttle.hpp"
-#include "os/thread_name.hpp"
+#include "base/os/thread_name.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "admin/http/http_connection.hpp"
+#include "base/os/worker_pool.hpp"
 #include "base/time.hpp"
-#include "os/worker_pool.hpp"
 
 #include <array>
 #include <atomic>

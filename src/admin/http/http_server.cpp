@@ -7,9 +7,9 @@
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/descriptor.hpp"
+#include "base/os/socket_address.hpp"
 #include "config/host_port.hpp"
-#include "os/descriptor.hpp"
-#include "os/socket_address.hpp"
 
 #include <cerrno>
 #include <cstring>

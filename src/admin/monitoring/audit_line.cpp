@@ -6,8 +6,8 @@
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
-#include "core/clock.hpp"
 #include "mqtt/reason.hpp"
+#include "server/core/clock.hpp"
 
 #include <algorithm>
 #include <utility>

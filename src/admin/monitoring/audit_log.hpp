@@ -7,10 +7,10 @@
 
 #include "admin/monitoring/audit_line.hpp"
 #include "base/mailbox.hpp"
+#include "base/os/descriptor.hpp"
+#include "base/os/worker_thread.hpp"
 #include "base/result.hpp"
 #include "config/audit_config.hpp"
-#include "os/descriptor.hpp"
-#include "os/worker_thread.hpp"
 
 #include <atomic>
 #include <cstdint>

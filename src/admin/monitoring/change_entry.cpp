@@ -4,7 +4,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/options/options.hpp"
-#include "settings/config_items.hpp"
+#include "server/shared_config/config_items.hpp"
 
 #include <algorithm>
 

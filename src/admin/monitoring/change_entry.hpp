@@ -3,7 +3,7 @@
 #pragma once
 
 #include "admin/commands/admin_call.hpp"
-#include "timeline/entry.hpp"
+#include "storage/timeline/entry.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,7 +1,7 @@
 // Shortens the list of `tandemqctl drops`. Pure; any thread.
 #pragma once
 
-#include "timeline/entry.hpp"
+#include "storage/timeline/entry.hpp"
 
 #include <vector>
 

@@ -4,7 +4,7 @@
 
 #include "admin/http/http_server.hpp"
 #include "base/result.hpp"
-#include "pair/node_status.hpp"
+#include "server/pair/node_status.hpp"
 
 namespace tandemq {
 

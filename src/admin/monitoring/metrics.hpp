@@ -6,13 +6,13 @@
 // Pure; any thread.
 #pragma once
 
-#include "alert/alert.hpp"
 #include "base/time.hpp"
 #include "bridge/bridge_link.hpp"
-#include "core/commit_timings.hpp"
-#include "diagnostics/inspect.hpp"
-#include "net/net_stats.hpp"
-#include "pair/node_status.hpp"
+#include "broker/diagnostics/inspect.hpp"
+#include "server/alert/alert.hpp"
+#include "server/core/commit_timings.hpp"
+#include "server/net/net_stats.hpp"
+#include "server/pair/node_status.hpp"
 
 #include <cstdint>
 #include <optional>

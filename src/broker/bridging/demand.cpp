@@ -1,8 +1,8 @@
 #include "broker/bridging/demand.hpp"
 
 #include "broker/operate.hpp"
+#include "mqtt/topic/name.hpp"
 #include "mqtt/via.hpp"
-#include "topic/name.hpp"
 
 namespace tandemq {
 namespace {

@@ -7,10 +7,10 @@
 #include "base/utf8.hpp"
 #include "broker/step.hpp"
 #include "broker/telemetry/problem_notes.hpp"
-#include "journal/replayed_message.hpp"
 #include "mqtt/identity.hpp"
+#include "mqtt/topic/name.hpp"
 #include "mqtt/via.hpp"
-#include "topic/name.hpp"
+#include "storage/journal/replayed_message.hpp"
 
 #include <algorithm>
 

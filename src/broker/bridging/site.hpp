@@ -1,7 +1,7 @@
 // This directory has the broker's rules for messages that cross a bridge, whichever side has opened
-// it. The links themselves are elsewhere (src/bridge, src/net). The decisions are made here so that
-// they are in the same log record as the message, and so survive a failover. Each site accepts a
-// message once, over the path on which it arrives first (mqtt/via.hpp). Core thread.
+// it. The links themselves are elsewhere (src/bridge, src/server/net). The decisions are made here
+// so that they are in the same log record as the message, and so survive a failover. Each site
+// accepts a message once, over the path on which it arrives first (mqtt/via.hpp). Core thread.
 //
 // Only a trusted bridge (broker/clients/trust.hpp) can affect the messages of other clients. A
 // message from an untrusted bridge gets a new identity and time here. It keeps its list of sites,
@@ -18,9 +18,9 @@
 #include "base/time.hpp"
 #include "broker/bridging/site_loops.hpp"
 #include "broker/bridging/site_order.hpp"
-#include "journal/message.hpp"
 #include "mqtt/packet.hpp"
-#include "session/site_messages.hpp"
+#include "storage/journal/message.hpp"
+#include "storage/state/site_messages.hpp"
 
 #include <array>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "broker/bridging/site_retained.hpp"
 
+#include "mqtt/topic/name.hpp"
 #include "mqtt/via.hpp"
-#include "topic/name.hpp"
 
 #include <algorithm>
 #include <utility>

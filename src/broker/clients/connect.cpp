@@ -29,7 +29,7 @@
 #include "broker/telemetry/roster.hpp"
 #include "mqtt/encode.hpp"
 #include "mqtt/frame.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <string>

@@ -3,7 +3,7 @@
 #include "access/digest.hpp"
 #include "base/wire.hpp"
 #include "broker/step.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 namespace tandemq {
 namespace {

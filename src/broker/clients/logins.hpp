@@ -88,7 +88,8 @@ struct Logins {
   RepeatedLogins repeated;
   Milliseconds clock_ahead{};  // Step::now minus the wall clock, by which tokens expire.
   Instant key_missed_at;       // The arrival of the newest login whose token has an unknown kid.
-  Instant keys_fetched_at;  // The start of the last successful fetch; see node/provider_keys.hpp.
+  Instant keys_fetched_at;     // The start of the last successful fetch; see
+                               // daemon/node/provider_keys.hpp.
   std::uint64_t keys_lsn = 0;  // The record with the newest keys, for which a CONNACK waits.
   // The check whether a listener still accepts a certificate or a key. The owner may set it.
   std::function<bool(std::uint16_t listener, const TransportLogin&)> accepts_transport;

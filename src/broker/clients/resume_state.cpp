@@ -8,7 +8,7 @@
 #include "broker/messages/subscribe.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "broker/sparkplug/sparkplug_takeover.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <string>

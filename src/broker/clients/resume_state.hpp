@@ -6,7 +6,7 @@
 // Core thread.
 #pragma once
 
-#include "topic/topic_tree.hpp"
+#include "mqtt/topic/topic_tree.hpp"
 
 #include <cstddef>
 #include <string>

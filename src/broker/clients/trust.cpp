@@ -3,7 +3,7 @@
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "config/rule_text.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 namespace tandemq {
 namespace {

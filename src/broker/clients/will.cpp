@@ -11,7 +11,7 @@
 #include "broker/sparkplug/sparkplug_takeover.hpp"
 #include "broker/telemetry/audit.hpp"
 #include "broker/telemetry/client_events.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
-// Handles acknowledgements from receivers (4.3), using the table in session/handshake.hpp. Core
-// thread.
+// Handles acknowledgements from receivers (4.3), using the table in storage/state/handshake.hpp.
+// Core thread.
 #pragma once
 
 #include "broker/step.hpp"

@@ -2,7 +2,7 @@
 
 #include "broker/messages/share.hpp"
 #include "broker/telemetry/problem_notes.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <map>

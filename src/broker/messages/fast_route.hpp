@@ -1,8 +1,8 @@
 // A FastRoute caches the receivers that the broker has found for one topic of one publisher. The
-// publisher's hub uses it to forward QoS 0 without the core thread (net/fast_path.hpp). For QoS 1
-// and 2 the hub builds the message, and the core skips matching and access rules. The flow cache of
-// Open vSwitch works the same way: the slow path decides, and the fast path repeats and counts.
-// Created on the core thread and immutable, so any thread may read it.
+// publisher's hub uses it to forward QoS 0 without the core thread (server/net/fast_path.hpp). For
+// QoS 1 and 2 the hub builds the message, and the core skips matching and access rules. The flow
+// cache of Open vSwitch works the same way: the slow path decides, and the fast path repeats and
+// counts. Created on the core thread and immutable, so any thread may read it.
 #pragma once
 
 #include "base/ids.hpp"

@@ -2,7 +2,7 @@
 
 #include "broker/sparkplug/sparkplug.hpp"
 #include "broker/step.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -7,8 +7,8 @@
 
 #include "base/time.hpp"
 #include "broker/messages/fast_route.hpp"
-#include "journal/mutation.hpp"
-#include "topic/topic_tree.hpp"
+#include "mqtt/topic/topic_tree.hpp"
+#include "storage/journal/mutation.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 // Decides which messages may wait for the commit window (store.commit_window_ms), so that many
 // share one record, one sync and one round trip to the standby. PostgreSQL's commit_delay and
 // Kafka's linger.ms do the same. Only the outputs of a PUBLISH and of its handshakes may wait; any
-// other output that needs the record closes the window (core/primary.cpp). Core thread.
+// other output that needs the record closes the window (server/core/primary.cpp). Core thread.
 #pragma once
 
 #include "broker/step.hpp"

@@ -3,9 +3,9 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "broker/messages/sink_position.hpp"
-#include "journal/replayed_message.hpp"
 #include "mqtt/identity.hpp"
 #include "mqtt/via.hpp"
+#include "storage/journal/replayed_message.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -14,7 +14,7 @@
 #include "broker/telemetry/audit.hpp"
 #include "broker/telemetry/client_events.hpp"
 #include "broker/telemetry/problem_notes.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -7,8 +7,8 @@
 #include "broker/messages/retain.hpp"
 #include "broker/messages/route.hpp"
 #include "broker/sparkplug/sparkplug_payload.hpp"
-#include "topic/name.hpp"
-#include "topic/sparkplug_topic.hpp"
+#include "mqtt/topic/name.hpp"
+#include "mqtt/topic/sparkplug_topic.hpp"
 
 #include <algorithm>
 #include <memory>

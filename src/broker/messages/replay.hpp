@@ -7,7 +7,7 @@
 
 #include "base/result.hpp"
 #include "broker/step.hpp"
-#include "journal/replayed_message.hpp"
+#include "storage/journal/replayed_message.hpp"
 
 #include <cstdint>
 #include <map>

@@ -4,7 +4,7 @@
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/fetch.hpp"
 #include "broker/messages/subscribe.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <utility>

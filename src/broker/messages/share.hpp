@@ -8,8 +8,8 @@
 
 #include "base/ids.hpp"
 #include "mqtt/packet.hpp"
-#include "session/session.hpp"
-#include "topic/subscription.hpp"
+#include "mqtt/topic/subscription.hpp"
+#include "storage/state/session.hpp"
 
 #include <cstddef>
 #include <cstdint>

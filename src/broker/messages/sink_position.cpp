@@ -1,7 +1,7 @@
 #include "broker/messages/sink_position.hpp"
 
 #include "mqtt/identity.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <memory>

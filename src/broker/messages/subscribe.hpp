@@ -4,7 +4,7 @@
 #pragma once
 
 #include "mqtt/packet.hpp"
-#include "topic/subscription.hpp"
+#include "mqtt/topic/subscription.hpp"
 
 #include <cstddef>
 #include <cstdint>

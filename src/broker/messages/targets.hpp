@@ -4,8 +4,8 @@
 #pragma once
 
 #include "base/ids.hpp"
-#include "journal/mutation.hpp"
-#include "topic/subscription.hpp"
+#include "mqtt/topic/subscription.hpp"
+#include "storage/journal/mutation.hpp"
 
 #include <cstdint>
 #include <vector>

@@ -8,7 +8,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "journal/mutation.hpp"
+#include "storage/journal/mutation.hpp"
 
 #include <cstddef>
 #include <cstdint>

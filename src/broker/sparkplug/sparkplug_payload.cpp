@@ -1,7 +1,7 @@
 #include "broker/sparkplug/sparkplug_payload.hpp"
 
 #include "base/json.hpp"
-#include "topic/sparkplug_fields.hpp"
+#include "mqtt/topic/sparkplug_fields.hpp"
 
 #include <protozero/pbf_reader.hpp>
 #include <protozero/pbf_writer.hpp>

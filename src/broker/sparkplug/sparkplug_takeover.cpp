@@ -7,7 +7,7 @@
 #include "broker/messages/route.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "broker/sparkplug/sparkplug_payload.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -13,7 +13,7 @@
 #pragma once
 
 #include "broker/step.hpp"
-#include "topic/sparkplug_topic.hpp"
+#include "mqtt/topic/sparkplug_topic.hpp"
 
 namespace tandemq {
 

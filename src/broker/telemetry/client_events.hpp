@@ -4,7 +4,7 @@
 #pragma once
 
 #include "broker/step.hpp"
-#include "timeline/entry.hpp"
+#include "storage/timeline/entry.hpp"
 
 #include <optional>
 #include <string>

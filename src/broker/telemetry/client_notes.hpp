@@ -3,7 +3,7 @@
 #pragma once
 
 #include "broker/telemetry/problems.hpp"
-#include "timeline/recorder.hpp"
+#include "storage/timeline/recorder.hpp"
 
 namespace tandemq {
 

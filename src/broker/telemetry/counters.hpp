@@ -1,7 +1,7 @@
 // This directory has the records that the broker writes for operators while it serves: counters,
 // drops, histories, problems, the audit trail and $SYS. They are written on the path of messages,
 // so each is cheap to update and bounded in memory. Searching and explaining them is left to
-// src/diagnostics.
+// src/broker/diagnostics.
 //
 // Counters has the totals since the start, for $SYS, `status` and the metrics. They only increase.
 // Owned by BrokerContext; core thread.

@@ -1,7 +1,7 @@
 #include "broker/telemetry/drops.hpp"
 
 #include "base/excerpt.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <iterator>
 #include <numeric>

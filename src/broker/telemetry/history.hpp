@@ -11,8 +11,8 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "journal/record.hpp"
 #include "mqtt/packet.hpp"
+#include "storage/journal/record.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -7,7 +7,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "config/limits_config.hpp"
-#include "session/session.hpp"
+#include "storage/state/session.hpp"
 
 #include <array>
 #include <cstddef>

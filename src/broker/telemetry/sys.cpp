@@ -4,7 +4,7 @@
 #include "base/version.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/route.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <cmath>

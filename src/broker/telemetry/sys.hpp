@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "topic/subscription.hpp"
+#include "mqtt/topic/subscription.hpp"
 
 #include <array>
 #include <cstddef>

@@ -10,7 +10,7 @@
 
 #include "base/time.hpp"
 #include "broker/telemetry/topic_tap.hpp"
-#include "topic/slot_table.hpp"
+#include "mqtt/topic/slot_table.hpp"
 
 #include <array>
 #include <cstddef>

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "journal/message.hpp"
+#include "storage/journal/message.hpp"
 
 #include <cstddef>
 #include <cstdint>

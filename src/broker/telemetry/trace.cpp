@@ -1,7 +1,7 @@
 #include "broker/telemetry/trace.hpp"
 
 #include "base/excerpt.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <utility>

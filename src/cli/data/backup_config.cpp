@@ -1,10 +1,10 @@
 #include "cli/data/backup_config.hpp"
 
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
+#include "base/os/path_owner.hpp"
 #include "cli/output.hpp"
 #include "cli/service.hpp"
-#include "os/files.hpp"
-#include "os/path_owner.hpp"
 
 #include <algorithm>
 #include <cerrno>

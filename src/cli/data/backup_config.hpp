@@ -4,7 +4,7 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "recovery/backup_file.hpp"
+#include "storage/recovery/backup_file.hpp"
 
 #include <string>
 #include <vector>

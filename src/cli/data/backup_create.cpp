@@ -2,13 +2,13 @@
 
 #include "base/c_ptr.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "cli/data/backup_config.hpp"
 #include "cli/setup/pair_wire.hpp"
-#include "os/files.hpp"
-#include "recovery/backup_file.hpp"
-#include "recovery/reports.hpp"
+#include "storage/recovery/backup_file.hpp"
+#include "storage/recovery/reports.hpp"
 
 #include <cerrno>
 #include <cstdio>

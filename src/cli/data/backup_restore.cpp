@@ -13,10 +13,10 @@
 #include "cli/setup/pair_wire.hpp"
 #include "config/host_port.hpp"
 #include "failover/membership.hpp"
-#include "recovery/backup_file.hpp"
-#include "recovery/reports.hpp"
-#include "recovery/restore.hpp"
 #include "replication/node_state.hpp"
+#include "storage/recovery/backup_file.hpp"
+#include "storage/recovery/reports.hpp"
+#include "storage/recovery/restore.hpp"
 
 #include <cerrno>
 #include <cstdio>

@@ -1,13 +1,13 @@
 #include "cli/data/backup_schedule.hpp"
 
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
 #include "cli/config_files.hpp"
 #include "cli/data/backup_create.hpp"
 #include "cli/data/backup_retention.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
-#include "os/files.hpp"
-#include "recovery/backup_status.hpp"
+#include "storage/recovery/backup_status.hpp"
 
 #include <filesystem>
 #include <system_error>

@@ -3,9 +3,9 @@
 // command owns it, and it blocks the main thread.
 #pragma once
 
+#include "admin/migrate/import.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
-#include "migrate/import.hpp"
 
 #include <cstdint>
 #include <functional>

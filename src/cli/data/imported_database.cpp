@@ -1,8 +1,8 @@
 #include "cli/data/imported_database.hpp"
 
 #include "base/json.hpp"
+#include "base/os/files.hpp"
 #include "config/mosquitto_mount.hpp"
-#include "os/files.hpp"
 
 #include <cstdint>
 

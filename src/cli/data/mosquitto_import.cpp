@@ -1,6 +1,10 @@
 #include "cli/data/mosquitto_import.hpp"
 
+#include "admin/migrate/mosquitto/mosquitto_db.hpp"
+#include "admin/migrate/mosquitto/mosquitto_sqlite.hpp"
 #include "base/fmt.hpp"
+#include "base/os/descriptor.hpp"
+#include "base/os/path_owner.hpp"
 #include "base/platform.hpp"
 #include "cli/data/import_sender.hpp"
 #include "cli/data/imported_database.hpp"
@@ -10,10 +14,6 @@
 #include "cli/printer.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/terminal.hpp"
-#include "migrate/mosquitto/mosquitto_db.hpp"
-#include "migrate/mosquitto/mosquitto_sqlite.hpp"
-#include "os/descriptor.hpp"
-#include "os/path_owner.hpp"
 
 #include <algorithm>
 #include <cerrno>

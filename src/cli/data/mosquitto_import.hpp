@@ -2,9 +2,9 @@
 // the main thread.
 #pragma once
 
+#include "admin/migrate/mosquitto/mosquitto_db_lines.hpp"
 #include "cli/client.hpp"
 #include "cli/command_line.hpp"
-#include "migrate/mosquitto/mosquitto_db_lines.hpp"
 
 #include <string>
 

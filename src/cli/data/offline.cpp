@@ -2,17 +2,17 @@
 
 #include "admin/commands/harm.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
+#include "base/os/path_owner.hpp"
 #include "cli/output.hpp"
 #include "cli/terminal.hpp"
-#include "net/change_harm.hpp"
-#include "os/files.hpp"
-#include "os/path_owner.hpp"
-#include "recovery/recover.hpp"
-#include "recovery/reports.hpp"
-#include "settings/item_diff.hpp"
-#include "settings/rollback_request.hpp"
-#include "settings/version_rows.hpp"
-#include "store/rocks_store.hpp"
+#include "server/net/change_harm.hpp"
+#include "server/shared_config/item_diff.hpp"
+#include "server/shared_config/rollback_request.hpp"
+#include "server/shared_config/version_rows.hpp"
+#include "storage/recovery/recover.hpp"
+#include "storage/recovery/reports.hpp"
+#include "storage/store/rocks_store.hpp"
 
 #include <filesystem>
 #include <memory>

@@ -1,13 +1,13 @@
 #include "cli/data/offline_broker.hpp"
 
+#include "base/os/files.hpp"
 #include "broker/clients/ending.hpp"
 #include "config/files.hpp"
 #include "failover/eligibility.hpp"
 #include "failover/membership.hpp"
-#include "os/files.hpp"
-#include "recovery/recover.hpp"
-#include "recovery/restore.hpp"
 #include "replication/node_state.hpp"
+#include "storage/recovery/recover.hpp"
+#include "storage/recovery/restore.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -4,14 +4,14 @@
 // of this as the owner of data.dir. The import command owns it, and it blocks the main thread.
 #pragma once
 
+#include "admin/migrate/import_coordinator.hpp"
+#include "base/os/path_owner.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "cli/data/imported_database.hpp"
 #include "config/config.hpp"
-#include "core/primary.hpp"
-#include "migrate/import_coordinator.hpp"
-#include "os/path_owner.hpp"
-#include "store/rocks_store.hpp"
+#include "server/core/primary.hpp"
+#include "storage/store/rocks_store.hpp"
 
 #include <memory>
 #include <string>

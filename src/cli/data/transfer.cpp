@@ -1,11 +1,11 @@
 #include "cli/data/transfer.hpp"
 
+#include "admin/migrate/line.hpp"
+#include "admin/migrate/line_check.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
+#include "base/os/path_owner.hpp"
 #include "cli/output.hpp"
-#include "migrate/line.hpp"
-#include "migrate/line_check.hpp"
-#include "os/files.hpp"
-#include "os/path_owner.hpp"
 
 #include <array>
 #include <cstdio>

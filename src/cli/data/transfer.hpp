@@ -1,7 +1,7 @@
 // src/cli/data has the commands that move a broker's data in or out: export, import, backup,
 // restore, and work on a stopped broker's store. They run in tandemqctl because the sandboxed
-// broker cannot reach the operator's files. The formats themselves are in src/migrate and
-// src/recovery.
+// broker cannot reach the operator's files. The formats themselves are in src/admin/migrate and
+// src/storage/recovery.
 //
 // This unit runs `export`, `import` and `import mosquitto`. It connects files and standard streams
 // to the broker, and prints progress to the standard error. The functions block the main thread.

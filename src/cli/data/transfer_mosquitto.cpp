@@ -1,7 +1,10 @@
 // Runs `import mosquitto`: translates the configuration, copies the files that it names to a place
 // that the broker can read, and passes the database to cli/data/mosquitto_import.
+#include "admin/migrate/mosquitto/mosquitto_conf.hpp"
 #include "base/checksum.hpp"
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
+#include "base/os/path_owner.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "cli/config_files.hpp"
@@ -14,10 +17,7 @@
 #include "cli/terminal.hpp"
 #include "config/files.hpp"
 #include "config/mosquitto_mount.hpp"
-#include "migrate/mosquitto/mosquitto_conf.hpp"
-#include "os/files.hpp"
-#include "os/path_owner.hpp"
-#include "settings/config_history.hpp"
+#include "server/shared_config/config_history.hpp"
 
 #include <algorithm>
 #include <array>

@@ -4,6 +4,10 @@
 #include "access/digest.hpp"
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/files.hpp"
+#include "base/os/neighbours.hpp"
+#include "base/os/path_owner.hpp"
+#include "base/os/socket_address.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
@@ -17,10 +21,6 @@
 #include "config/files.hpp"
 #include "config/tls/listener_tls.hpp"
 #include "failover/vip/vip.hpp"
-#include "os/files.hpp"
-#include "os/neighbours.hpp"
-#include "os/path_owner.hpp"
-#include "os/socket_address.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -2,10 +2,10 @@
 
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/entropy.hpp"
 #include "base/text.hpp"
 #include "cli/setup/pair_code.hpp"
 #include "cli/setup/pair_plan.hpp"
-#include "os/entropy.hpp"
 
 #include <algorithm>
 #include <array>

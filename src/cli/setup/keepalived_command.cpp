@@ -1,13 +1,13 @@
 #include "cli/setup/keepalived_command.hpp"
 
 #include "base/fmt.hpp"
+#include "base/os/files.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/keepalived_choice.hpp"
 #include "cli/setup/pair_wire.hpp"
 #include "config/text_files.hpp"
 #include "failover/vip/keepalived_file.hpp"
-#include "os/files.hpp"
 
 #include <csignal>
 #include <filesystem>

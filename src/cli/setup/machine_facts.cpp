@@ -2,6 +2,9 @@
 
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/descriptor.hpp"
+#include "base/os/path_owner.hpp"
+#include "base/os/socket_address.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
 #include "cli/settings_source.hpp"
@@ -10,9 +13,6 @@
 #include "config/host_port.hpp"
 #include "config/settings_file.hpp"
 #include "failover/probes/gateway_probe.hpp"
-#include "os/descriptor.hpp"
-#include "os/path_owner.hpp"
-#include "os/socket_address.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,8 +1,8 @@
 #include "cli/setup/network.hpp"
 
 #include "base/ip_address.hpp"
+#include "base/os/socket_address.hpp"
 #include "config/host_port.hpp"
-#include "os/socket_address.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -3,13 +3,13 @@
 #include "base/c_ptr.hpp"
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/entropy.hpp"
 #include "base/text.hpp"
 #include "base/time.hpp"
 #include "config/tls/bio.hpp"
 #include "config/tls/expiry.hpp"
 #include "config/tls/tls_chain.hpp"
 #include "config/tls/tls_files.hpp"
-#include "os/entropy.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -1,5 +1,7 @@
 #include "cli/setup/pair_files.hpp"
 
+#include "base/os/entropy.hpp"
+#include "base/os/path_owner.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
 #include "cli/setup/pair_certificate.hpp"
@@ -7,8 +9,6 @@
 #include "config/config.hpp"
 #include "config/shared_settings.hpp"
 #include "config/text_files.hpp"
-#include "os/entropy.hpp"
-#include "os/path_owner.hpp"
 #include "replication/follower_key.hpp"
 
 #include <algorithm>

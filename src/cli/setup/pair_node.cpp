@@ -1,5 +1,6 @@
 #include "cli/setup/pair_node.hpp"
 
+#include "base/os/path_owner.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/pair_plan.hpp"
@@ -9,7 +10,6 @@
 #include "config/finding.hpp"
 #include "config/text_files.hpp"
 #include "failover/membership.hpp"
-#include "os/path_owner.hpp"
 
 #include <algorithm>
 #include <array>

@@ -2,8 +2,8 @@
 
 #include "base/c_ptr.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/socket_address.hpp"
 #include "base/time.hpp"
-#include "os/socket_address.hpp"
 #include "replication/secret_tls.hpp"
 
 #include <algorithm>

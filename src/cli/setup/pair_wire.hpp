@@ -6,9 +6,9 @@
 
 #include "base/ip_address.hpp"
 #include "base/json.hpp"
+#include "base/os/descriptor.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "os/descriptor.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,9 +1,9 @@
 #include "cli/setup/remote_probes.hpp"
 
+#include "base/os/entropy.hpp"
+#include "base/os/path_owner.hpp"
 #include "config/text_files.hpp"
 #include "failover/witness/make_witness.hpp"
-#include "os/entropy.hpp"
-#include "os/path_owner.hpp"
 #include "replication/follower_key.hpp"
 #include "replication/peer_link.hpp"
 

@@ -1,6 +1,7 @@
 // Runs `tandemqctl site follow` and `site switchover`. The file that root writes comes from the
 // command line; the broker's responses decide only whether and when it is written.
 #include "base/fmt.hpp"
+#include "base/os/path_owner.hpp"
 #include "cli/config_files.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
@@ -13,7 +14,6 @@
 #include "cli/wanted_state.hpp"
 #include "config/settings_file.hpp"
 #include "config/text_files.hpp"
-#include "os/path_owner.hpp"
 #include "replication/peer_link.hpp"
 
 #include <csignal>

@@ -1,6 +1,7 @@
 // `tandemqctl tls issue` signs the server certificate again with the CA of the pair.
 // tandemq-renew.timer runs it with --if-due.
 #include "base/fmt.hpp"
+#include "base/os/path_owner.hpp"
 #include "base/text.hpp"
 #include "cli/config_command.hpp"
 #include "cli/config_pull.hpp"
@@ -11,7 +12,6 @@
 #include "config/admin_address.hpp"
 #include "config/text_files.hpp"
 #include "config/tls/tls_chain.hpp"
-#include "os/path_owner.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -3,6 +3,8 @@
 // tandemq-witness-change.service makes the same change. The functions block the main thread.
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/entropy.hpp"
+#include "base/os/files.hpp"
 #include "base/text.hpp"
 #include "cli/config_pull.hpp"
 #include "cli/handlers.hpp"
@@ -17,8 +19,6 @@
 #include "config/text_files.hpp"
 #include "config/witness_address.hpp"
 #include "failover/witness/link_witness.hpp"
-#include "os/entropy.hpp"
-#include "os/files.hpp"
 
 #include <algorithm>
 

@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/files.hpp"
 #include "base/text.hpp"
 #include "cli/config_files.hpp"
 #include "cli/output.hpp"
@@ -14,7 +15,6 @@
 #include "config/witness_address.hpp"
 #include "failover/witness/link_witness.hpp"
 #include "failover/witness/witness_store.hpp"
-#include "os/files.hpp"
 
 #include <unistd.h>
 

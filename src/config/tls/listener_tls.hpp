@@ -1,6 +1,6 @@
 // Builds the OpenSSL context of a TLS listener from its files. The server uses it
-// (net/tls/tls_context), and so do --check-config and `tandemqctl doctor`, which only validate the
-// files. Reads the disk and keeps no state; any thread.
+// (server/net/tls/tls_context), and so do --check-config and `tandemqctl doctor`, which only
+// validate the files. Reads the disk and keeps no state; any thread.
 #pragma once
 
 #include "base/result.hpp"

@@ -2,10 +2,10 @@
 
 #include "base/c_ptr.hpp"
 #include "base/ip_address.hpp"
+#include "base/os/files.hpp"
 #include "base/text.hpp"
 #include "config/text_files.hpp"
 #include "config/tls/bio.hpp"
-#include "os/files.hpp"
 
 #include <algorithm>
 #include <array>

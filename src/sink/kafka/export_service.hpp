@@ -3,7 +3,7 @@
 // on the main thread.
 #pragma once
 
-#include "os/worker_thread.hpp"
+#include "base/os/worker_thread.hpp"
 #include "sink/kafka/exporter.hpp"
 #include "sink/kafka/incident.hpp"
 #include "sink/kafka/kafka_settings.hpp"

@@ -6,8 +6,8 @@
 // by main(), and used on the thread of its io_context.
 #pragma once
 
+#include "base/os/worker_thread.hpp"
 #include "base/result.hpp"
-#include "os/worker_thread.hpp"
 #include "sink/kafka/export_service.hpp"
 #include "sink/kafka/incident.hpp"
 #include "sink/kafka/kafka_settings.hpp"

@@ -6,7 +6,7 @@
 #include "config/config.hpp"
 #include "config/host_port.hpp"
 #include "config/key_value.hpp"
-#include "topic/name.hpp"
+#include "mqtt/topic/name.hpp"
 
 #include <algorithm>
 #include <array>

@@ -4,8 +4,8 @@
 #include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
+#include "mqtt/topic/name.hpp"
 #include "sink/kafka/rdkafka_consumer.hpp"
-#include "topic/name.hpp"
 
 #include <algorithm>
 #include <chrono>

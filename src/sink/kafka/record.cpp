@@ -4,8 +4,8 @@
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "mqtt/identity.hpp"
+#include "mqtt/topic/name.hpp"
 #include "sink/kafka/kafka_settings.hpp"
-#include "topic/name.hpp"
 
 #include <algorithm>
 #include <array>

@@ -4,8 +4,8 @@
 // loop; used on the main thread.
 #pragma once
 
+#include "base/os/worker_thread.hpp"
 #include "base/result.hpp"
-#include "os/worker_thread.hpp"
 #include "sink/kafka/importer.hpp"
 #include "sink/kafka/incident.hpp"
 #include "sink/kafka/kafka_settings.hpp"

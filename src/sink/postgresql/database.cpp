@@ -5,8 +5,8 @@
 #include "base/fmt.hpp"
 #include "base/time.hpp"
 #include "config/text_files.hpp"
+#include "mqtt/topic/sparkplug_topic.hpp"
 #include "sink/sink_process.hpp"
-#include "topic/sparkplug_topic.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -4,11 +4,11 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "mqtt/topic/sparkplug_decoder.hpp"
 #include "sink/postgresql/postgresql_settings.hpp"
 #include "sink/postgresql/sink_columns.hpp"
 #include "sink/postgresql/sink_store.hpp"
 #include "sink/postgresql/sql_connection.hpp"
-#include "topic/sparkplug_decoder.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,8 +1,8 @@
 #include "sink/postgresql/sink_service.hpp"
 
 #include "base/fmt.hpp"
+#include "mqtt/topic/name.hpp"
 #include "sink/sink_process.hpp"
-#include "topic/name.hpp"
 
 #include <algorithm>
 #include <chrono>

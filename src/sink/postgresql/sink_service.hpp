@@ -9,8 +9,8 @@
 // node can therefore notice that the database has lost an acknowledged row.
 #pragma once
 
+#include "base/os/worker_thread.hpp"
 #include "base/time.hpp"
-#include "os/worker_thread.hpp"
 #include "sink/postgresql/database.hpp"
 #include "sink/postgresql/postgresql_settings.hpp"
 #include "sink/sink_link.hpp"

@@ -1,5 +1,6 @@
 """The alerts that we ship, raised by a real Prometheus that looks at a real pair each second, and
-waits seconds where it would wait a minute. tests/monitoring/alerts.yml has a story for each."""
+waits seconds where it would wait a minute. tests/data/prometheus_alerts.yml has a story for
+each."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""The web console in Debian's Chromium: tests/console, a file each."""
+"""The web console in Debian's Chromium: tests/e2e/console, a file each."""
 
 import subprocess
 
@@ -9,7 +9,7 @@ from support.browser import run_browser_tests
 from support.first_pages import readme_failover
 from support.paths import ROOT
 
-FILES = sorted((ROOT / "tests/console").glob("*_test.mjs"))
+FILES = sorted((ROOT / "tests/e2e/console").glob("*_test.mjs"))
 
 
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
@@ -21,7 +21,7 @@ def test_console(file, tmp_path):
 @pytest.mark.once
 def test_readme_from_make_run_to_the_return_of_the_killed_node(run, tmp_path):
     script = run()
-    done = subprocess.run([*script.inside(), "node", ROOT / "tests/console/first_try.mjs",
+    done = subprocess.run([*script.inside(), "node", ROOT / "tests/e2e/console/first_try.mjs",
                            script.link(), readme_failover(), str(script.process.pid)],
                           cwd=tmp_path, capture_output=True, text=True)
     assert done.returncode == 0, f"{done.stderr}\n{script.text()}"

@@ -18,7 +18,7 @@ from support.wait import wait_until
 def nginx(directory, cert, key, upstream):
     """Yields the port at which /mq/ leads to `upstream`."""
     port = free_port()
-    shutil.copy(ROOT / "tests/console/nginx.conf", directory)
+    shutil.copy(ROOT / "tests/e2e/console/nginx.conf", directory)
     (directory / "server.conf").write_text(f"""
         listen 127.0.0.1:{port} ssl; ssl_certificate {cert}; ssl_certificate_key {key};
         location /mq/ {{ proxy_pass {upstream}/; }}""")

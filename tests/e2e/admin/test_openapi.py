@@ -12,7 +12,7 @@ from support.ctl import ctl_of
 from support.monitoring import ANY_PORT, ask
 from support.paths import ROOT
 
-VALIDATOR = ROOT / "src/console/node_modules/.bin/validate-api"
+VALIDATOR = ROOT / "src/admin/console/node_modules/.bin/validate-api"
 HEALTH = {"role": "primary", "live": True, "ready": True, "primary": True, "reason": ""}
 
 

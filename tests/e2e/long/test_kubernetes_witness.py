@@ -7,10 +7,10 @@ import subprocess
 from support.kubernetes import api_server
 from support.paths import ROOT
 
-CASES = ROOT / "tests/failover/kubernetes_contract_test.cpp"
+CASES = ROOT / "tests/unit/failover/kubernetes_contract_test.cpp"
 NAMESPACE = "iot"
 RBAC = "rbac.authorization.k8s.io"
-# The accounts of tests/outbound/fake_kubernetes.hpp, with their verbs on the Lease and on the
+# The accounts of tests/unit/outbound/fake_kubernetes.hpp, with their verbs on the Lease and on the
 # Service. "node" has the rights that the chart grants.
 ACCOUNTS = {"admin": (["*"], ["*"]),
             "node": (["get", "update", "create"], ["get", "patch"]),

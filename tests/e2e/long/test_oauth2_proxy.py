@@ -17,4 +17,4 @@ def test_the_configuration_of_the_guide(tmp_path, monkeypatch):
         subprocess.run(["micromamba", "create", "-q", "-y", "-p", prefix, "--override-channels",
                         "-c", "conda-forge", f"oauth2-proxy={VERSION}"], check=True)
     monkeypatch.setenv("PATH", str(prefix / "bin"), prepend=os.pathsep)
-    run_browser_tests(ROOT / "tests/console/oauth2_proxy.mjs", tmp_path)
+    run_browser_tests(ROOT / "tests/e2e/console/oauth2_proxy.mjs", tmp_path)

@@ -23,7 +23,7 @@ def start_publisher(one, port, version):
     return subprocess.Popen(
         ["node", SUPPORT / "qos2_publisher.js", url, str(version), TOPIC],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-        env={**os.environ, "NODE_PATH": str(ROOT / "src/console/node_modules")})
+        env={**os.environ, "NODE_PATH": str(ROOT / "src/admin/console/node_modules")})
 
 
 def join_archive(one):

@@ -85,7 +85,7 @@ def test_the_bill_of_materials_has_each_archive_and_each_import_of_the_console()
                                  "${source:Package} ${source:Version}", package).split()
         assert listed.get(source) == version, archive
     scripts = "".join(file.read_text() for part in (".", "kit", "pages", "shell")
-                      for file in (ROOT / "src/console" / part).glob("*.js"))
+                      for file in (ROOT / "src/admin/console" / part).glob("*.js"))
     imported = set(re.findall(r"(?m)from '(@[\w-]+/[\w-]+|[\w-]+)[\w/]*';$", scripts))
     assert {"preact", "uplot"} <= imported and all(listed.get(name) for name in imported)
 

@@ -1,4 +1,4 @@
-"""Runs the browser tests in tests/console."""
+"""Runs the browser tests in tests/e2e/console."""
 
 import contextlib
 import json

@@ -2,7 +2,7 @@
 // Arguments: the port, then KID=PEM_FILE for each published key. The first key signs.
 import { createPrivateKey } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import Provider from '../../../src/console/node_modules/oidc-provider/lib/index.js'
+import Provider from '../../../src/admin/console/node_modules/oidc-provider/lib/index.js'
 
 const [port, ...keys] = process.argv.slice(2)
 

@@ -147,7 +147,7 @@ class Aedes(OtherBroker):
     name, max_qos, is_durable = "aedes", 1, False
 
     def prepare(self):
-        package = ROOT / "src/console/node_modules/aedes/package.json"
+        package = ROOT / "src/admin/console/node_modules/aedes/package.json"
         return (json.loads(package.read_text())["version"],
                 ["node", SUPPORT / "aedes.mjs", str(self.port)])
 

@@ -1,4 +1,4 @@
-"""Ports for what a test starts, ends and starts again, as tests/free_port.hpp gives them."""
+"""Ports for what a test starts, ends and starts again, as tests/unit/free_port.hpp gives them."""
 
 import itertools
 import os

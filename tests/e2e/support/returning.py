@@ -24,7 +24,7 @@ def mosquitto_sub(port, login, version):
 
 def mqttjs(port, login, version):
     return ["node", pathlib.Path(__file__).with_name("subscriber.js"),
-            ROOT / "src/console/node_modules/mqtt-of-node-red",
+            ROOT / "src/admin/console/node_modules/mqtt-of-node-red",
             f"mqtt://{login[0]}:{login[1]}@127.0.0.1:{port}", version, TOPIC]
 
 

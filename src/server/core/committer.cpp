@@ -1,0 +1,207 @@
+#include "server/core/committer.hpp"
+
+#include "base/ensure.hpp"
+#include "base/os/thread_name.hpp"
+#include "config/config.hpp"
+#include "config/sync_policy.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr Milliseconds kPairInterval = 100ms;
+constexpr Milliseconds kUnawaitedInterval = 1s;  // With store.sync = commit.
+
+std::optional<Milliseconds> sync_interval_of(const Config& config) {
+  if (has_remote_node(config)) return kPairInterval;
+  const auto policy = parse_sync_policy(config.store.sync);
+  ENSURE(policy, "the settings were checked");
+  if (policy->mode == SyncPolicy::Mode::never) return std::nullopt;
+  if (policy->mode == SyncPolicy::Mode::commit) return kUnawaitedInterval;
+  return policy->interval;
+}
+
+}  // namespace
+
+Committer::Committer(Store& store, const Config& config, Callbacks callbacks)
+    : store_(store),
+      sync_interval_(sync_interval_of(config)),
+      log_keep_bytes_(config.store.log_keep_bytes),
+      log_bytes_followed_max_(config.replication.log_keep_bytes),
+      callbacks_(std::move(callbacks)),
+      timings_(callbacks_.timings != nullptr ? *callbacks_.timings : unreported_),
+      appended_(store.last_lsn()),
+      flushed_(appended_),
+      work_(SIZE_MAX, [this] { wake_.release(); }),
+      writer_([this] {
+        name_thread("log-writer");
+        run();
+      }),
+      syncer_([this] {
+        name_thread("log-sync");
+        run_syncer();
+      }) {
+  tables_.start("tables");
+}
+
+Committer::~Committer() {
+  stop();
+}
+
+void Committer::append(Record&& record, bool flush) {
+  backlog_bytes_ += record.bytes.size();
+  flushes_ = flush;
+  work_.put(std::move(record));
+}
+
+void Committer::write_tables(TableChanges&& changes) {
+  tables_.post([this, round = std::move(changes)] {
+    const DiskOperation::Scope watched(timings_.table_write);
+    store_.write_tables(round);
+    work_.put(Trim{});
+    callbacks_.tables_written();
+  });
+}
+
+void Committer::reclaim() {
+  tables_.post([this] {
+    const DiskOperation::Scope watched(timings_.table_write);
+    store_.reclaim();
+  });
+}
+
+void Committer::set_flush(bool each_batch) {
+  if (flushes_ == each_batch) return;
+  flushes_ = each_batch;
+  if (each_batch) wake_.release();
+}
+
+void Committer::stop() {
+  if (!writer_.joinable()) return;
+  tables_.finish();
+  work_.put(Stop{});
+  writer_.join();
+  {
+    const std::scoped_lock lock(mutex_);
+    syncer_stops_ = true;
+  }
+  syncer_wake_.notify_one();
+  syncer_.join();
+}
+
+// ---------------------------------------------------------------- syncs
+
+void Committer::run_syncer() {
+  for (std::unique_lock lock(mutex_); !syncer_stops_;) {
+    syncer_is_idle_ = !sync_at_;
+    if (!sync_at_) {
+      syncer_wake_.wait(lock);
+    } else if (const auto at = *sync_at_; std::chrono::steady_clock::now() < at) {
+      syncer_wake_.wait_until(lock, at);
+    } else {
+      lock.unlock();
+      sync(timings_.log_sync);
+      lock.lock();
+    }
+  }
+}
+
+// Called by the writer thread and the sync thread.
+void Committer::sync(DiskOperation& operation) {
+  std::unique_lock lock(mutex_);
+  sync_at_.reset();
+  if (flushed_ == appended_) return;
+  const Lsn last = appended_;
+  const std::size_t records = std::exchange(unsynced_, 0);
+  lock.unlock();
+  const auto began = std::chrono::steady_clock::now();
+  {
+    const DiskOperation::Scope watched(operation);
+    store_.sync();
+  }
+  lock.lock();
+  if (records > 0) {
+    timings_.fsync_ns.observe(ns_since(began));
+    timings_.group_records.observe(records);
+  }
+  if (flushed_ >= last) return;
+  flushed_ = last;
+  callbacks_.progress(appended_, flushed_);
+}
+
+// ---------------------------------------------------------------- the writer thread
+
+void Committer::run() {
+  while (!stopping_) {
+    wake_.acquire();
+    drain();
+  }
+  store_.sync();
+}
+
+void Committer::drain() {
+  work_.drain(drained_);
+  std::uint64_t bytes = 0;
+  bool trims = false;
+  for (Work& work : drained_) {
+    if (auto* record = std::get_if<Record>(&work)) {
+      bytes += record->bytes.size();
+      pending_.push_back(std::move(*record));
+    }
+    trims = trims || std::holds_alternative<Trim>(work);
+    stopping_ = stopping_ || std::holds_alternative<Stop>(work);
+  }
+  if (!pending_.empty()) {
+    const DiskOperation::Scope watched(timings_.log_write);
+    store_.append(pending_);
+  }
+  backlog_bytes_ -= bytes;  // Before the progress report, which makes the core check it.
+  const bool flushes = flushes_;
+  if (!pending_.empty()) note_written(flushes);
+  pending_.clear();
+  if (flushes) sync(timings_.log_write);
+  if (trims) trim();
+}
+
+// If a sync follows at once, its report covers the write too.
+void Committer::note_written(bool sync_follows) {
+  const std::scoped_lock lock(mutex_);
+  appended_ = pending_.back().position.lsn;
+  unsynced_ += pending_.size();
+  if (sync_follows) return;
+  callbacks_.progress(appended_, flushed_);
+  if (sync_at_ || !sync_interval_) return;
+  sync_at_ = std::chrono::steady_clock::now() + *sync_interval_;
+  if (syncer_is_idle_) syncer_wake_.notify_one();
+}
+
+// Deletes old log, but keeps log_keep_bytes of records that the tables already contain. Assumes
+// that all records have the same size.
+void Committer::trim() {
+  const std::uint64_t bytes = store_.log_bytes();
+  const Lsn first = store_.first_lsn();
+  const Lsn last = store_.last_lsn();
+  if (bytes <= log_keep_bytes_ || last < first) return;
+  const auto keeping = [&](std::uint64_t bytes_max) {
+    if (bytes <= bytes_max) return first;
+    const auto surplus = static_cast<double>(bytes - bytes_max) / static_cast<double>(bytes);
+    return first + static_cast<Lsn>(surplus * static_cast<double>(last - first + 1));
+  };
+  Lsn before =
+      std::min(keeping(log_keep_bytes_), store_.tables_flushed_lsn());  // Replay begins there.
+  if (callbacks_.archived) before = std::min(before, callbacks_.archived());
+  // A standby that is further behind than that gets a snapshot.
+  if (callbacks_.followed) {
+    const Lsn followed = callbacks_.followed();  // Read first: the allowance is stored before it.
+    const std::uint64_t more = callbacks_.allowance ? callbacks_.allowance() : 0;
+    const std::uint64_t most = log_bytes_followed_max_ + std::min(more, UINT64_MAX / 2);
+    before = std::min(before, std::max(followed, keeping(most)));
+  }
+  const DiskOperation::Scope watched(timings_.log_write);
+  if (before > first) store_.trim(before);
+}
+
+}  // namespace tandemq

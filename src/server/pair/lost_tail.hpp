@@ -1,0 +1,39 @@
+// Sets aside the records that a node must give up, with the help of data.dir/pairing. That file has
+// the facts about the node's last time as a primary with a standby in sync. They outlast the role
+// in node.state, and the records in the log:
+//
+//   u64 checksum of the rest | the term | varint end | u64 its chain | (varint LSN | varint id)...
+//
+// Without the file, more data count as acknowledged or as diverged, so nothing is lost.
+// Any thread, but only one at a time writes.
+#pragma once
+
+#include "base/result.hpp"
+#include "config/config.hpp"
+#include "storage/state/state.hpp"
+#include "storage/store/store.hpp"
+
+#include <string>
+
+namespace tandemq {
+
+// Notes that the node has stopped as such a primary, with its log at `end`. Call it at the start,
+// before node.state gets another role.
+Result<void> note_paired_end(const std::string& data_dir, const Store& store, const Position& end);
+// Notes that the primary of `term` continues alone. Does not wait for the disk.
+Result<void> note_alone(const std::string& data_dir, Term term, const NextMessageIds& ids);
+
+struct LostTail {
+  Lsn fork = 0;  // The last record that the new primary has too.
+  Position end;
+  Term term_seen;
+  const State& state;  // The State at `end`.
+  const Store& store;
+};
+
+// Saves the tail in data.dir/diverged (storage/recovery/set_aside.hpp), and returns its path. If
+// the log has none of its records, that is the path of the full copy, which must exist.
+Result<std::string> set_tail_aside(const std::string& data_dir, const Config& config,
+                                   const LostTail& tail);
+
+}  // namespace tandemq

@@ -1,0 +1,128 @@
+#include "storage/journal/record.hpp"
+
+#include "base/checksum.hpp"
+#include "base/fmt.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kChecksumSize = 8;
+constexpr std::size_t kLargeRecordBytes = 16'384;
+constexpr std::uint64_t kMutationsExpectedMax = 16'384;  // Caps the memory for a corrupt count.
+
+std::string at(Lsn lsn) {
+  return fmt::format("record {}: ", lsn);
+}
+
+tl::unexpected<Error> misfit() {
+  return failure("mutations do not fit their frame");
+}
+
+Result<OpenedRecord> read_all(RecordReader reader) {
+  OpenedRecord record = reader.head();
+  record.mutations.reserve(std::min(reader.left(), kMutationsExpectedMax));
+  while (reader.left() > 0) {
+    Result<Mutation> mutation = reader.next();
+    if (!mutation) return tl::unexpected(std::move(mutation.error()));
+    record.mutations.push_back(std::move(*mutation));
+  }
+  return record;
+}
+
+}  // namespace
+
+void RecordDraft::add(const Mutation& mutation) {
+  Writer writer(bytes_);
+  write_mutation(writer, mutation);
+  ++count_;
+}
+
+Record RecordDraft::seal(const Position& previous, Term term, Instant at) {
+  Record record;
+  record.position = {term, previous.lsn + 1, 0};
+  std::string bytes;
+  const std::size_t room = bytes_.size() + 2 * kChecksumSize;  // Also for a longer count.
+  const bool is_large = room >= kLargeRecordBytes;
+  const bool takes_buffer = is_large && 2 * room >= bytes_.capacity();
+  bytes.reserve(takes_buffer ? room + room / 16 : room);
+  Writer writer(bytes);
+  writer.u8(kRecordFormat);
+  writer.u64(term.counter);
+  writer.u64(term.node);
+  writer.u64(record.position.lsn);
+  writer.u64(previous.chain);
+  writer.u64(static_cast<std::uint64_t>(at.ms));
+  writer.varint(count_);
+  if (takes_buffer) {
+    bytes_.replace(0, kHeadBytes, bytes).swap(bytes);
+  } else {
+    writer.bytes(ByteView(bytes_).substr(kHeadBytes));
+  }
+  record.position.chain = checksum(bytes, previous.chain);
+  writer.u64(record.position.chain);
+  record.bytes = std::move(bytes);
+  bytes_.resize(kHeadBytes);
+  if (is_large && !takes_buffer) bytes_.shrink_to_fit();  // Otherwise no later record would fit it.
+  count_ = 0;
+  return record;
+}
+
+Result<RecordReader> RecordReader::open(ByteView bytes, const Position& previous) {
+  const Lsn expected = previous.lsn + 1;
+  auto record = open(bytes);
+  if (!record) return failure(at(expected) + record.error().text, record.error().cause);
+  if (record->head_.position.lsn != expected)
+    return failure("{}found {} instead", at(expected), record->head_.position.lsn);
+  if (record->head_.previous_chain != previous.chain)
+    return failure(at(expected) + "does not follow the one before it");
+  return record;
+}
+
+Result<RecordReader> RecordReader::open(ByteView bytes) {
+  Reader reader(bytes);
+  const std::uint8_t format = reader.u8();
+  OpenedRecord head;
+  head.position.term = {reader.u64(), reader.u64()};
+  head.position.lsn = reader.u64();
+  head.previous_chain = reader.u64();
+  head.at.ms = static_cast<std::int64_t>(reader.u64());
+  if (!reader.ok()) return failure("shorter than its header");
+  if (format != kRecordFormat)
+    return failure(fmt::format("format {} is not supported, only format {}", format, kRecordFormat),
+                   Error::Cause::other_format);
+  if (reader.size() < kChecksumSize) return failure("cut short");
+  const std::size_t body_size = bytes.size() - kChecksumSize;
+  head.position.chain = checksum(bytes.substr(0, body_size), head.previous_chain);
+  Reader tail(bytes.substr(body_size));
+  if (tail.u64() != head.position.chain) return failure("checksum does not match");
+
+  RecordReader record(std::move(head), reader.bytes(reader.size() - kChecksumSize));
+  if (record.left_ > record.body_.size() || (record.left_ == 0 && !record.body_.done()))
+    return misfit();
+  return record;
+}
+
+Result<Mutation> RecordReader::next() {
+  if (const std::size_t kind = Reader(body_).u8(); kind > kLastMutationKind)
+    return failure(fmt::format("mutation {} is not known", kind), Error::Cause::other_format);
+  Mutation mutation = read_mutation(body_);
+  if (--left_ == 0 ? !body_.done() : !body_.ok()) return misfit();
+  return mutation;
+}
+
+Result<OpenedRecord> open_record(ByteView bytes, const Position& previous) {
+  auto reader = RecordReader::open(bytes, previous);
+  if (!reader) return tl::unexpected(reader.error());
+  auto record = read_all(std::move(*reader));
+  if (!record) return failure(at(previous.lsn + 1) + record.error().text, record.error().cause);
+  return record;
+}
+
+Result<OpenedRecord> open_record(ByteView bytes) {
+  return RecordReader::open(bytes).and_then(read_all);
+}
+
+}  // namespace tandemq

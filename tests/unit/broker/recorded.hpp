@@ -1,0 +1,20 @@
+// Reads the timeline entries that the broker of a Fixture has recorded, without taking them.
+#pragma once
+
+#include "storage/timeline/recorder.hpp"
+#include "tests/unit/broker/fixture.hpp"
+
+#include <vector>
+
+namespace tandemq {
+
+// Returns the entries of the given kinds, oldest first.
+template <class... Kinds>
+std::vector<timeline::Entry> recorded(Fixture& fixture, Kinds... kinds) {
+  timeline::Recorder copy = fixture.context().telemetry.notes.recorder;
+  std::vector<timeline::Entry> entries = copy.take();
+  std::erase_if(entries, [&](const timeline::Entry& one) { return ((one.kind != kinds) && ...); });
+  return entries;
+}
+
+}  // namespace tandemq

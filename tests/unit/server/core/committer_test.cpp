@@ -1,0 +1,280 @@
+#include "server/core/committer.hpp"
+
+#include "config/config.hpp"
+#include "tests/unit/storage/store/memory_store.hpp"
+
+#include <atomic>
+#include <condition_variable>
+#include <future>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+namespace {
+
+Record record_of(Lsn lsn, std::size_t size = 90) {
+  Record record;
+  record.position.lsn = lsn;
+  record.bytes = std::string(size, 'x');
+  return record;
+}
+
+// What a committer said, for the thread that waits for it.
+class Told {
+ public:
+  explicit Told(const MemoryStore& store) : store_(store) {}
+
+  Committer::Callbacks callbacks() {
+    return {[this](Lsn written, Lsn flushed) { note(written, flushed); }, [this] { note_tables(); },
+            nullptr, nullptr};
+  }
+  void await_written(Lsn lsn) {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [&] { return written_ >= lsn; });
+  }
+  void await(Lsn lsn) {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [&] { return flushed_ >= lsn; });
+  }
+  void await_tables(int count) {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [&] { return tables_ >= count; });
+  }
+  bool told_too_early = false;
+  bool fell = false;
+
+ private:
+  void note(Lsn written, Lsn flushed) {
+    const std::lock_guard lock(mutex_);
+    const bool waits = flushed < written;
+    told_too_early = told_too_early || store_.last_lsn() < written || written < flushed ||
+                     (!waits && store_.unsynced() > 0);
+    fell = fell || written < written_ || flushed < flushed_;
+    written_ = written;
+    flushed_ = flushed;
+    changed_.notify_all();
+  }
+  void note_tables() {
+    const std::lock_guard lock(mutex_);
+    ++tables_;
+    changed_.notify_all();
+  }
+
+  const MemoryStore& store_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  Lsn written_ = 0;
+  Lsn flushed_ = 0;
+  int tables_ = 0;
+};
+
+}  // namespace
+
+TEST_CASE("a record is told to be flushed when it is on the disk, not before") {
+  MemoryStore store;
+  Told told(store);
+  Committer committer(store, Config{}, told.callbacks());
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
+  told.await(100);
+  CHECK_FALSE(told.told_too_early);
+  CHECK_FALSE(told.fell);
+  CHECK(store.last_lsn() == 100);
+  committer.append(record_of(101), true);
+  told.await(101);
+  committer.stop();
+  CHECK(committer.backlog_bytes() == 0);
+}
+
+TEST_CASE("what was appended is on the disk after stop(), whatever store.sync says") {
+  MemoryStore store;
+  Told told(store);
+  Config config;
+  config.store.sync = "never";
+  Committer committer(store, config, told.callbacks());
+  committer.append(record_of(1), false);
+  committer.stop();
+  CHECK(store.last_lsn() == 1);
+  CHECK(store.unsynced() == 0);
+}
+
+TEST_CASE("each fsync is measured, with the records that it forced to the disk") {
+  MemoryStore store;
+  Told told(store);
+  CommitTimings timings;
+  auto callbacks = told.callbacks();
+  callbacks.timings = &timings;
+  Committer committer(store, Config{}, std::move(callbacks));
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
+  told.await(100);
+  committer.write_tables({});
+  committer.stop();
+  const auto groups = timings.group_records.snapshot();
+  CHECK(groups.sum == 100);
+  CHECK(groups.count >= 1);
+  CHECK(timings.fsync_ns.snapshot().count == groups.count);
+}
+
+TEST_CASE("with store.sync = interval the log is forced to the disk a little later") {
+  MemoryStore store;
+  Told told(store);
+  Config config;
+  config.store.sync = "interval:1";
+  Committer committer(store, config, told.callbacks());
+  committer.append(record_of(1), false);
+  told.await_written(1);
+  told.await(1);
+  CHECK(store.unsynced() == 0);
+  CHECK(store.last_lsn() == 1);
+  CHECK_FALSE(told.told_too_early);
+}
+
+TEST_CASE("with store.sync = commit a record that nothing waits for is synced later") {
+  MemoryStore store;
+  Told told(store);
+  Committer committer(store, Config{}, told.callbacks());
+  const auto began = std::chrono::steady_clock::now();
+  committer.append(record_of(1), false);
+  told.await(1);
+  CHECK(std::chrono::steady_clock::now() - began >= 1s);
+  CHECK(store.unsynced() == 0);
+}
+
+TEST_CASE("records are written while the periodic sync hangs, and that sync does not cover them") {
+  MemoryStore store;
+  std::promise<void> began;
+  std::promise<void> may_end;
+  std::atomic<int> syncs{0};
+  store.before_sync = [&] {
+    if (syncs++ > 0) return;
+    began.set_value();
+    may_end.get_future().wait();
+  };
+  Told told(store);
+  CommitTimings timings;
+  auto callbacks = told.callbacks();
+  callbacks.timings = &timings;
+  Config config;
+  config.store.sync = "interval:1";
+  Committer committer(store, config, std::move(callbacks));
+  committer.append(record_of(1), false);
+  began.get_future().wait();
+  committer.append(record_of(2), false);
+  told.await_written(2);
+  CHECK(timings.log_sync.running() != 0);  // The DiskGuard sees it.
+  may_end.set_value();
+  told.await(2);
+  CHECK(syncs == 2);
+}
+
+TEST_CASE("set_flush() outdoes store.sync, and what waited is forced to the disk then") {
+  MemoryStore store;
+  Told told(store);
+  Config config;
+  config.store.sync = "never";
+  SUBCASE("alone: as it says") {}
+  SUBCASE("with a peer: a tenth of a second later") {
+    config.replication.peer = "127.0.0.1:1";
+  }
+  Committer committer(store, config, told.callbacks());
+  committer.append(record_of(1), false);
+  told.await_written(1);
+  if (config.replication.peer.empty()) CHECK(store.unsynced() > 0);
+  committer.set_flush(true);
+  told.await(1);
+  committer.append(record_of(2), true);
+  told.await(2);
+  committer.set_flush(false);
+  committer.append(record_of(3), false);
+  told.await_written(3);
+  if (config.replication.peer.empty()) {
+    CHECK(store.unsynced() > 0);
+  } else {
+    told.await(3);
+  }
+  CHECK_FALSE(told.told_too_early);
+  CHECK_FALSE(told.fell);
+}
+
+TEST_CASE("the log keeps what a standby needs, as far as replication.log_keep_bytes allows") {
+  MemoryStore store;
+  Told told(store);
+  Config config;
+  config.store.log_keep_bytes = 1'000;
+  config.replication.log_keep_bytes = 5'000;
+  Lsn needed = 0;
+  SUBCASE("it needs a little") {
+    needed = 70;
+  }
+  SUBCASE("it needs more than that") {
+    needed = 10;
+  }
+  std::uint64_t allowance = 0;
+  SUBCASE("it needs more, and a snapshot of 2,500 bytes is on its way") {
+    needed = 10;
+    allowance = 2'500;
+  }
+  SUBCASE("it needs more, and nobody knows yet what its snapshot weighs") {
+    needed = 10;
+    allowance = UINT64_MAX;
+  }
+  Committer::Callbacks callbacks = told.callbacks();
+  callbacks.followed = [needed] { return needed; };
+  callbacks.allowance = [allowance] { return allowance; };
+  Committer committer(store, config, std::move(callbacks));
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
+  TableChanges changes;
+  changes.at.lsn = 100;
+  committer.write_tables(TableChanges(changes));
+  told.await_tables(1);
+  store.flush_tables();
+  committer.write_tables(TableChanges(changes));
+  committer.stop();
+  if (needed == 70) {
+    CHECK(store.first_lsn() == 70);
+  } else if (allowance == UINT64_MAX) {
+    CHECK(store.first_lsn() == 10);
+  } else if (allowance > 0) {
+    CHECK(store.first_lsn() > 15);
+    CHECK(store.first_lsn() < 25);
+  } else {
+    CHECK(store.first_lsn() > 40);
+    CHECK(store.first_lsn() < 50);
+  }
+}
+
+TEST_CASE("the log is trimmed to its bound, but never beyond what a crash leaves of the tables") {
+  MemoryStore store;
+  Told told(store);
+  Config config;
+  config.store.log_keep_bytes = 1'000;
+  Committer committer(store, config, told.callbacks());
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
+  told.await(100);
+  int rounds = 0;
+  const auto write_tables_at = [&](Lsn lsn) {
+    TableChanges changes;
+    changes.at.lsn = lsn;
+    committer.write_tables(std::move(changes));
+    told.await_tables(++rounds);
+  };
+  write_tables_at(50);
+  store.flush_tables();
+  write_tables_at(99);  // It is not on the disk yet.
+  // A batch is trimmed after its records were reported: before those of the next one.
+  for (Lsn lsn = 101; lsn <= 102; ++lsn) {
+    committer.append(record_of(lsn), true);
+    told.await(lsn);
+  }
+  CHECK(store.first_lsn() == 50);
+  store.flush_tables();
+  write_tables_at(102);
+  committer.stop();
+  CHECK(store.first_lsn() > 80);
+  CHECK(store.last_lsn() == 102);
+}
+
+}  // namespace tandemq
