@@ -121,7 +121,7 @@ groups:
           summary: "{{ $labels.pair }}: {{ $labels.instance }} cannot use the witness"
           description: >-
             The witness does not respond, has lost the record of this pair, or is full. Until it is
-            repaired, a failover may be impossible. To see the cause, run: tandemqctl witness show
+            repaired, a failover may be impossible. To see the cause, run: tandemqctl status --all
 
       - alert: TandemqSecondPathDown
         expr: >-
@@ -166,7 +166,7 @@ groups:
           summary: "{{ $labels.pair }}: the queue of a client is more than 80 % full"
           description: >-
             The deepest queue has {{ $value }} messages. A full queue drops messages or blocks
-            publishers, according to limits.queue_full. To see the clients, run: tandemqctl problems
+            publishers, according to queue_full. To see the clients, run: tandemqctl problems
 
       # The broker forecasts these from the recent growth.
       - alert: TandemqSoonFull
@@ -209,7 +209,8 @@ groups:
           summary: "{{ $labels.pair }}: subscriptions use a lot of memory"
           description: >-
             They use {{ $value | humanizePercentage }} of the limit. A client may have thousands of
-            filters where one wildcard would do. To see the numbers, run: tandemqctl sessions list
+            filters where one wildcard would do. To see the numbers, run:
+            tandemqctl clients list --sessions
 
       - alert: TandemqMemoryPressure
         expr: tandemq_memory_pressure > 0
