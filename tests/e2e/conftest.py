@@ -203,8 +203,8 @@ def open_broker(shared_daemons, net_threads):
 
 
 @pytest.fixture
-def pair(tmp_path):
-    """A function that starts a pair of nodes; `a` leads."""
+def pair(tmp_path, request):
+    """A function that starts a pair of nodes; `a` leads. A failed test prints their logs."""
     started = []
 
     def start(*options, **how):
@@ -212,6 +212,8 @@ def pair(tmp_path):
         return started[-1]
 
     yield start
+    if request.node.result == "failed":
+        print(*(nodes.text() for nodes in started), sep="\n")
     stop_and_remove(started)
 
 
