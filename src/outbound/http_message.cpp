@@ -81,6 +81,8 @@ struct HttpResponseParser::Impl : BeastParser<false> {
     while (!error && !is_done() && rest.size() > 0) rest += put(rest, error);
     unparsed.erase(0, unparsed.size() - rest.size());
     needs_more = error == http::error::need_more;
+    // The head has ended, so it is too short to hold a version.
+    if (needs_more && !is_header_done()) return http::error::bad_version;
     return needs_more ? BeastError() : error;
   }
 
