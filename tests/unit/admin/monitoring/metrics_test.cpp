@@ -1,6 +1,7 @@
 #include "admin/monitoring/metrics.hpp"
 
-#include "admin/commands/command.hpp"
+#include "base/text.hpp"
+#include "cli/command_line.hpp"
 #include "tests/tidy/source.hpp"
 
 #include <algorithm>
@@ -451,7 +452,7 @@ TEST_CASE("the description of each alert ends with a command") {
   for (const std::string& command : commands) {
     INFO(command);
     const std::string ours = "tandemqctl ";
-    if (command.starts_with(ours)) CHECK(find_command(command.substr(ours.size())) != nullptr);
+    if (command.starts_with(ours)) CHECK(parse_request(split_words(command.substr(ours.size()))));
   }
 }
 
