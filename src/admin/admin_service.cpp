@@ -42,6 +42,21 @@ Result<std::string> read_admin_secret(std::string_view key, const std::string& p
       key, path, line->size());
 }
 
+// Forwards a command, unless the primary would store a hash as a password. Not on the core thread.
+Result<RowSource> forward_unless_misread(const AdminParts& admin, std::string_view command,
+                                         const Json& arguments, const AdminCall& caller) {
+  const auto check_primary = [&admin]() -> Result<void> {
+    if (!admin.pair->peer_status().peer_is_first_release()) return {};
+    return failure(
+        "Nothing was changed. The primary runs an earlier version that cannot read bcrypt or "
+        "mosquitto-go-auth hashes. Upgrade that node first.");
+  };
+  if (imports_newer_hash(command, arguments)) {
+    TRY(able, ask_core(admin.runner.io(), check_primary));
+  }
+  return forwarding_through(admin.pair->forwarder()).rows(command, arguments, caller);
+}
+
 // Keeps the console's polling and its checks of a draft from filling the audit trail. Any thread.
 class RoutineReads {
  public:
@@ -159,6 +174,7 @@ Result<void> AdminService::start() {
   if (parts_.pair != nullptr) {
     parts_.pair->forwarded().start(forwarded_command_handler(handlers, report_call));
     handlers.forwarding = forwarding_through(parts_.pair->forwarder());
+    handlers.forwarding.rows = std::bind_front(forward_unless_misread, std::cref(parts_));
   }
   diverged_.start(std::bind_front(deliver_on_primary, handlers));
   if (config_.admin_socket.empty()) return {};

@@ -1,9 +1,13 @@
 #include "admin/forwarding.hpp"
 
+#include "access/lines.hpp"
+#include "access/password_file.hpp"
 #include "admin/commands/audit_rules.hpp"
 #include "admin/commands/command.hpp"
+#include "base/base64.hpp"
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
+#include "base/text.hpp"
 #include "config/renames.hpp"
 
 #include <algorithm>
@@ -168,6 +172,18 @@ CommandForwarding forwarding_through(CommandForwarder& forwarder) {
   return {[&forwarder] { return forwarder.is_active(); },
           std::bind_front(forward_for_whole_record, std::ref(forwarder)),
           std::bind_front(forward_for_rows, std::ref(forwarder))};
+}
+
+bool imports_newer_hash(std::string_view command, const Json& arguments) {
+  if (command != "passwd import") return false;
+  const std::string text =
+      text_of(arguments, "text") + decode_base64(text_of(arguments, "text_base64")).value_or("");
+  for (LinesView lines(text); lines.next();) {
+    std::string_view hash = lines.line();
+    take_until(hash, ':');
+    if (find_password_hash(hash) == 0 && kind_of_hash(hash) >= PasswordKind::bcrypt) return true;
+  }
+  return false;
 }
 
 Result<std::vector<Json>> forward_for_all_rows(CommandForwarder& forwarder,

@@ -1,6 +1,7 @@
 #include "admin/forwarding.hpp"
 
 #include "admin/commands/command.hpp"
+#include "base/base64.hpp"
 #include "tests/sim/seeded_random.hpp"
 #include "tests/unit/replication/two_nodes.hpp"
 
@@ -188,4 +189,19 @@ TEST_CASE("requests between the nodes keep the names of version 1.0, and its rol
   for (const std::string old : {"top", "sessions show", "queue show", "clients show",
                                 "bridge remove", "token create", "token revoke", "trace start"})
     CHECK_MESSAGE(pair.requests.find('"' + old + '"') != std::string::npos, old);
+}
+
+TEST_CASE("a standby recognises an import with a hash that version 1.0 takes for a password") {
+  const auto expect = [](const char* password, bool is_newer) {
+    const std::string text = std::string("# eve:$2b$04$x\nbob:plain\nann:") + password;
+    const Json plain{{"text", text}};
+    const Json encoded{{"text_base64", encode_base64(text)}};
+    CHECK(imports_newer_hash("passwd import", plain) == is_newer);
+    CHECK(imports_newer_hash("passwd import", encoded) == is_newer);
+    CHECK_FALSE(imports_newer_hash("bridge set", plain));
+  };
+  for (const char* const hash : {"$2a$04$x", "$2b$04$x", "$2y$04$x", "PBKDF2$sha256$1$x$y"})
+    expect(hash, true);
+  for (const char* const other : {"", "a$2b$", "$6$x$y", "$7$1$x$y", "$argon2id$v=19"})
+    expect(other, false);
 }
