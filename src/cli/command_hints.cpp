@@ -129,6 +129,13 @@ std::string command_by_meaning(const std::vector<std::string>& words) {
 
 std::string command_by_noun(const std::vector<std::string>& words) {
   const std::vector<std::string> parts = first_two_words(words);
+  // The verb may be missing before an argument, as in "passwd anna" or "backup /mnt/nas".
+  for (const std::string_view subject : meanings_in(kNounSynonyms, parts[0])) {
+    for (const char* const verb : {"get", "show", "set", "create"}) {
+      std::string with_verb = fmt::format("{} {}", subject, verb);
+      if (words.size() > 1 && can_be_suggested(with_verb)) return with_verb;
+    }
+  }
   const std::string command = command_for_noun(parts[0]);
   return command.empty() ? command_for_noun(parts[1]) : command;
 }

@@ -221,6 +221,10 @@ Result<void> apply_positional(Request& request, const std::vector<std::string>& 
   }
   if (used < positional.size() && find_argument(*request.command, "password") != nullptr)
     return failure("The password is read from the terminal or the standard input.");
+  if (used < positional.size() && request.command->name == "acl set")
+    return failure(
+        "'acl set' replaces all rules. Save the output of 'tandemqctl acl show', edit it as a "
+        "Mosquitto ACL file, and give it with --file.");
   if (used < positional.size()) return failure("'{}' is one word too many.", positional[used]);
   return {};
 }

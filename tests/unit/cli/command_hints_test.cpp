@@ -13,6 +13,10 @@ using namespace tandemq;
 TEST_CASE("the words of other tools lead to the right command") {
   const std::map<std::string, std::string> guesses = {
       {"user add anna", "passwd set"},
+      {"passwd alice", "passwd set"},
+      {"backup /mnt/nas", "backup create"},
+      {"client meter7", "clients show"},
+      {"retained hall/door", "retained get"},
       {"users", "passwd list"},
       {"user rm anna", "passwd delete"},
       {"add-user", "passwd set"},
@@ -51,6 +55,12 @@ TEST_CASE("the words of other tools lead to the right command") {
     CHECK(request.error().text.find("Did you mean '" + guess.second + "'?") != std::string::npos);
     CHECK(request.error().text == unknown_command_error(split_words(guess.first)));
   }
+}
+
+TEST_CASE("a single access rule on the command line gets the advice to edit all rules") {
+  const Result<Request> request = parse_request(split_words("acl set anna read hall/#"));
+  REQUIRE_FALSE(request.has_value());
+  CHECK(request.error().text.starts_with("'acl set' replaces all rules."));
 }
 
 TEST_CASE("a task leads to a command that exists, and other words lead to none") {
