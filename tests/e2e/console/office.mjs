@@ -60,10 +60,10 @@ export class Office {
     const node = pair.leader();
     for (const [name, role] of [['maria', 'admin'], ['jonas', 'operator'], ['night-shift', 'viewer']])
       node.ctlWithInput('not a secret\n', 'admin', 'add', name, `--role=${role}`);
-    node.ctl('token', 'create', 'grafana', '--role=viewer', '--days=365');
+    node.ctl('token', 'add', 'grafana', '--role=viewer', '--days=365');
     node.ctl('config', 'set', 'limits.max_inflight', '50');
     const chat = `http://127.0.0.1:${await listen(this.chat)}`;
-    node.ctl('alert', 'set', `--webhook=${chat}/hooks/plant`, `--smtp=smtp://${NO_SERVER}`,
+    node.ctl('config', 'set', '--alerts', `--webhook=${chat}/hooks/plant`, `--smtp=smtp://${NO_SERVER}`,
       '--from=mq@example.com', '--to=oncall@example.com');
     this.noteBackups(pair);
     await this.addBridges(node);
@@ -81,7 +81,7 @@ export class Office {
     const [mqtt, admin] = await freePorts(2);
     this.hub = new Node(this.directory, 'hub', { mqtt, http: admin }, []);
     await this.hub.start();
-    node.ctl('bridge', 'apply', this.write('bridges.conf', `[head-office]
+    node.ctl('config', 'apply', '--bridges', this.write('bridges.conf', `[head-office]
 address = mqtt://127.0.0.1:${mqtt}
 topic = plant/# out 1 "" linz/
 topic = orders/# in 1 "" linz/
