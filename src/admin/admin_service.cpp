@@ -52,7 +52,7 @@ Result<RowSource> forward_unless_misread(const AdminParts& admin, std::string_vi
         "mosquitto-go-auth hashes. Upgrade that node first.");
   };
   if (imports_newer_hash(command, arguments)) {
-    TRY(able, ask_core(admin.runner.io(), check_primary));
+    TRY(able, ask_core(admin.io, check_primary));
   }
   return forwarding_through(admin.pair->forwarder()).rows(command, arguments, caller);
 }
