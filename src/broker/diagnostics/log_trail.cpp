@@ -155,12 +155,19 @@ void LogTrail::begin(SessionId session) {
 }
 
 LogTrail::PendingMessage LogTrail::take_sequence(std::uint64_t sequence) {
-  if (auto queued = queue_.extract(sequence)) return std::move(queued.mapped());
+  PendingMessage taken;
+  if (const auto queued = queue_.find(sequence); queued != queue_.end()) {
+    taken = std::move(queued->second);
+    queue_.erase(queued);
+    return taken;
+  }
   const auto found = std::find_if(inflight_.begin(), inflight_.end(), [&](const auto& one) {
     return one.second.known && one.second.sequence == sequence;
   });
-  if (found == inflight_.end()) return {};
-  return std::move(inflight_.extract(found).mapped());
+  if (found == inflight_.end()) return taken;
+  taken = std::move(found->second);
+  inflight_.erase(found);
+  return taken;
 }
 
 }  // namespace tandemq
