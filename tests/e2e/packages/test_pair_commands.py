@@ -200,7 +200,10 @@ def test_a_follower_that_gives_up_changes_nothing(bare, far):
         interrupt(a)
         create.communicate(timeout=TIMEOUT_S)
     expect_files(before, a, far)
-    assert all("0.0.0.0:7402" not in one.run("tandemqctl", "config", "show") for one in bare)
+    assert "0.0.0.0:7402" not in a.run("tandemqctl", "config", "show")
+    # follower.listen is in the log, and a standby builds a new version only at its next poll.
+    wait_until(lambda: "0.0.0.0:7402" not in b.run("tandemqctl", "config", "show"),
+               "the standby to drop follower.listen", b.text)
     far.run("tandemqctl", "wait", "--role=primary")
 
 
