@@ -103,6 +103,9 @@ std::string nearest_command(const std::vector<std::string>& positional) {
       positional.size() > 1 ? fmt::format("{} {}", positional[0], positional[1]) : positional[0];
   for (const Command& command : public_commands()) {
     const std::string_view first = command.name.substr(0, command.name.find(' '));
+    // A correct first word must not make any second word a near miss, as in "passwd alice".
+    const std::size_t verb_size = command.name.size() - first.size();
+    if (first == positional.front() && edit_distance(two, command.name) > verb_size / 2) continue;
     if (is_near(two, command.name, best_distance)) nearest = command.name;
     if (is_near(positional.front(), first, best_distance)) nearest = first;
   }
