@@ -1,6 +1,6 @@
 // Membership: whether a data.dir belongs to a node of a pair or to a follower. A single broker must
 // not open such data, because it would begin a term that later deposes the real primary. The answer
-// is in data.dir/membership, so that version 1.0.0 can still read node.state. The functions block
+// is in data.dir/membership, so that the preview can still read node.state. The functions block
 // on the disk, and act as the owner of data.dir; any thread.
 #pragma once
 

@@ -692,7 +692,7 @@ bool PairController::makes_way_for(Term peer_term, const PairView& view) const {
 }
 
 // Heartbeats are faster than a new connection, and clients follow the newer term within moments.
-// Version 1.0.0 never sets `yields`, not even while it has a standby.
+// The preview never sets `yields`, not even while it has a standby.
 bool PairController::hears_lone_primary(const PairView& view) const {
   const HeartbeatFrame* const peer = view.heartbeat == nullptr ? nullptr : view.heartbeat->peer();
   return peer != nullptr && peer->leads && !peer->yields && !peer->in_sync &&

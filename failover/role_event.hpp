@@ -33,7 +33,7 @@ inline constexpr std::string_view kRestarts = "restart";
 // The event for an operator's run of failover.fence_command. It does not change the role.
 inline constexpr std::string_view kFenced = "fence";
 
-// Returns the valid events of data.dir/role.events, which version 1.0.0 wrote. A line has a
+// Returns the valid events of data.dir/role.events, which the preview wrote. A line has a
 // checksum of its remainder, and the fields from `at` to `why`, all separated by tabs.
 std::vector<RoleEvent> read_role_events(std::string_view text);
 

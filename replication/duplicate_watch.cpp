@@ -27,7 +27,7 @@ std::optional<std::vector<Frame>> DuplicateWatch::on_hello(const Hello& hello,
   refused_at_ = now;
   // The duplicate stores this, so that it does not take over after a restart either.
   if (leads && !hello.outdated) frames.emplace_back(Outdated{});
-  // Version 1.0.0 compares its log with this position, and must find that it is behind.
+  // The preview compares its log with this position, and must find that it is behind.
   const Position ahead{hello.end.term, hello.end.lsn + 1, 0};
   frames.emplace_back(Refused{Refused::Why::busy, hello.term_seen, ahead,
                               "another machine has the place of this node"});

@@ -31,8 +31,8 @@ struct Beat {
   Term term;  // The term in which the node leads, or the highest that it has seen.
   bool leads = false;
   bool in_sync = false;
-  // The node's term gives it no claim against a peer that leads alone; see yielding.hpp. Version
-  // 1.0.0 ignores this flag, and sets it only on an outdated standby.
+  // The node's term gives it no claim against a peer that leads alone; see yielding.hpp. The
+  // preview ignores this flag, and sets it only on an outdated standby.
   bool yields = false;
   // On a primary: the number of the loss for which the standby must record that it is outdated. 0:
   // no request.

@@ -45,7 +45,7 @@ struct WitnessRecord {
   // durable as a standby's.
   bool settled = false;
   // A log record that every listed node had when this was written. A node that lacks it was
-  // reverted to an older copy of its disk. Zero: unknown, as always with version 1.0.0.
+  // reverted to an older copy of its disk. Zero: unknown, as always with the preview.
   Lsn committed = 0;
   bool operator==(const WitnessRecord&) const = default;
 };

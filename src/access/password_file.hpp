@@ -83,7 +83,7 @@ class PasswordFile {
 
   std::size_t count() const { return work_.users; }
   [[nodiscard]] const PasswordWork& work() const { return work_; }
-  // Returns whether any hash is of a kind that the first release cannot read: bcrypt or later.
+  // Returns whether any hash is of a kind that the preview cannot read: bcrypt or later.
   [[nodiscard]] bool has_newer_kinds() const {
     return counts_.lower_bound(PasswordKind::bcrypt) != counts_.end();
   }

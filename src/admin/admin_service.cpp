@@ -44,7 +44,7 @@ Result<std::string> read_admin_secret(std::string_view key, const std::string& p
 Result<RowSource> forward_unless_misread(const AdminParts& admin, std::string_view command,
                                          const Json& arguments, const AdminCall& caller) {
   const auto check_primary = [&admin]() -> Result<void> {
-    if (!admin.pair->peer_status().peer_is_first_release()) return {};
+    if (!admin.pair->peer_status().peer_is_preview()) return {};
     return failure(
         "Nothing was changed. The primary runs an earlier version that cannot read bcrypt or "
         "mosquitto-go-auth hashes. Upgrade that node first.");

@@ -19,7 +19,7 @@
 namespace tandemq {
 namespace {
 
-// Requests between the nodes keep the names of version 1.0, which either node may still run.
+// Requests between the nodes keep the names of the preview, which either node may still run.
 constexpr std::string_view kOldNamesInRequests[] = {"bridge remove", "token create", "token revoke",
                                                     "trace start"};
 
@@ -71,7 +71,7 @@ Result<Json> forward_for_record(CommandForwarder& forwarder, std::string_view co
   return std::move((*page)["record"]);
 }
 
-// A primary of version 1.0 needs three commands for the record of `clients show`.
+// A primary that runs the preview needs three commands for the record of `clients show`.
 Result<Json> forward_for_whole_record(CommandForwarder& forwarder, std::string_view command,
                                       const Json& arguments, const AdminCall& caller) {
   if (command != "clients show") return forward_for_record(forwarder, command, arguments, caller);

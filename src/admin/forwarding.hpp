@@ -19,8 +19,8 @@ namespace tandemq {
 // Returns the functions with which the servers of a standby forward commands.
 CommandForwarding forwarding_through(CommandForwarder& forwarder);
 
-// Returns whether the command imports a bcrypt or mosquitto-go-auth hash. A primary of version 1.0
-// would take such a hash for a plain password.
+// Returns whether the command imports a bcrypt or mosquitto-go-auth hash. A primary that runs the
+// preview would take such a hash for a plain password.
 bool imports_newer_hash(std::string_view command, const Json& arguments);
 
 // Runs a command on the primary, waits, and returns all its rows or its error. Any thread but the

@@ -1,4 +1,4 @@
-// Input: a role.events file of version 1.0.0, or one of its lines without the checksum.
+// Input: a role.events file of the preview, or one of its lines without the checksum.
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
 #include "base/text.hpp"

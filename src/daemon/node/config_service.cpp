@@ -585,7 +585,7 @@ Result<ConfigService::Lines> ConfigService::count_harm(const View& view,
   Config before = view.in_force.settings.config;
   const auto check_peer = [this]() -> Result<void> {
     PairService* const pair = parts_.node.pair();
-    if (pair == nullptr || !pair->peer_status().peer_is_first_release()) return {};
+    if (pair == nullptr || !pair->peer_status().peer_is_preview()) return {};
     return failure(
         "The other node runs an earlier version that cannot read bcrypt or mosquitto-go-auth "
         "hashes, so it could not take over. Upgrade that node first.");

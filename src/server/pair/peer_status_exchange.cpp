@@ -93,7 +93,7 @@ void PeerStatusExchange::on_readiness(const Readiness& readiness, const std::str
   readiness_ = readiness;
   peer_reports_ = std::exchange(arriving_reports_, {});
   // Later releases send this report with every status, even if the report is empty.
-  peer_is_first_release_ = !peer_reports_.contains(Report::Kind::networks);
+  peer_is_preview_ = !peer_reports_.contains(Report::Kind::networks);
   callbacks_.on_readiness(readiness);
   callbacks_.on_clock_offset(Instant{static_cast<std::int64_t>(readiness.log_ms)} - now);
   const std::string keys = join(differences());

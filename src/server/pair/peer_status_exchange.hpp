@@ -63,8 +63,8 @@ class PeerStatusExchange {
   [[nodiscard]] SinkProblems peer_sink_problems() const;
   // Returns the peer's report of this kind that came with its last Readiness, or "".
   [[nodiscard]] std::string peer_report(Report::Kind kind) const;
-  // Returns whether the peer's last status came from the first release; false before any status.
-  [[nodiscard]] bool peer_is_first_release() const { return peer_is_first_release_; }
+  // Returns whether the peer's last status came from the preview; false before any status.
+  [[nodiscard]] bool peer_is_preview() const { return peer_is_preview_; }
   // Returns the keys of the settings that differ between the nodes.
   [[nodiscard]] std::vector<std::string> differences() const;
   // Returns whether the peer's vip.address has an address that is missing from `vip_address`.
@@ -82,7 +82,7 @@ class PeerStatusExchange {
   std::map<Report::Kind, std::string> reports_;
   std::map<Report::Kind, std::string> arriving_reports_;  // The peer's, since its last Readiness.
   std::map<Report::Kind, std::string> peer_reports_;
-  bool peer_is_first_release_ = false;
+  bool peer_is_preview_ = false;
   std::optional<NodeInfo> last_;
   std::string node_;  // The peer's node.id.
   Milliseconds clock_offset_{};

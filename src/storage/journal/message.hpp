@@ -14,7 +14,8 @@
 namespace tandemq {
 
 // Precedes the client id in the publisher of a will. No client id can begin so. A flag would not
-// do: a peer of version 1.0.0 would drop it, and the digests of the two nodes would then differ.
+// do: a peer that runs the preview would drop it, and the digests of the two nodes would then
+// differ.
 inline constexpr std::string_view kWillOf = "$bridge/ will of ";
 // Precedes TransportLogin::receipt in the publisher of a stored will, for the same reason.
 inline constexpr std::string_view kLoginReceipt = "$bridge/ login ";

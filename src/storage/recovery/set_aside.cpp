@@ -111,7 +111,7 @@ void survey_record(TailSurvey& survey, const OpenedRecord& record) {
     const auto* const stored = std::get_if<MessageStored>(&mutation);
     if (stored == nullptr) continue;
     const Message& message = *stored->message;
-    // Version 1.0.0 did not mark its wills. A retained one follows the WillCleared of its client.
+    // The preview did not mark its wills. A retained one follows the WillCleared of its client.
     // So could that client's own message, if it did not wait for its CONNACK.
     if (before != nullptr && before->client_id == message.publisher) {
       survey.unmarked_wills.insert(message.id);

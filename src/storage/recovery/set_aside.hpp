@@ -7,7 +7,7 @@
 //   NAME.state    one frame with the mutations of a SetAsideState
 //   frame: u32 size | u64 checksum of the bytes | bytes
 //
-// Version 1.0.0 wrote none of them. Any thread, but only one at a time writes.
+// The preview wrote none of them. Any thread, but only one at a time writes.
 #pragma once
 
 #include "base/result.hpp"
@@ -27,7 +27,7 @@ namespace tandemq {
 
 struct SetAsideNote {
   enum class Status : std::uint8_t {
-    kept,            // Nothing is known: a full copy beside its tail, or a file of version 1.0.0.
+    kept,            // Nothing is known: a full copy beside its tail, or a file of the preview.
     unacknowledged,  // Nobody relies on these records.
     open,            // A problem, until it becomes one of the next two.
     replayed,

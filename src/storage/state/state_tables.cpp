@@ -161,7 +161,7 @@ void State::collect_session(SessionId id, TableChanges& changes) {
 }
 
 // Writes the block from its current content, regardless of which changes led to that. Encoding its
-// older deliveries again costs less than reading their row, and version 1.0.0 reads no other form.
+// older deliveries again costs less than reading their row, and the preview reads no other form.
 void State::collect_block(const QueueBlock& block, TableChanges& changes) {
   std::string key = queue_key(block.session, block.block);
   std::string fields;

@@ -6,7 +6,7 @@
 // in one atomic step. A crash therefore takes the tables back to an earlier position, and recovery
 // replays the log from there: at most two segments or kReplayRecords, plus one round of changes.
 //
-// The default column family has the summaries of the message rows. Version 1.0.0 ignores it, and so
+// The default column family has the summaries of the message rows. The preview ignores it, and so
 // leaves it stale after a downgrade. Its first row therefore names the position that it is for.
 // Owned by the node. store.hpp has the threading rules. Any thread may call the methods added here.
 #pragma once

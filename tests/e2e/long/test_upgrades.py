@@ -18,7 +18,7 @@ def test_upgrades_in_any_order(machines, tmp_path):
 
 
 @variants(first=("standby", "primary"), cards=(1, 2))
-def test_a_pair_of_the_first_release_is_upgraded_node_by_node(plant, layout, first, tmp_path):
+def test_a_pair_of_the_preview_is_upgraded_node_by_node(plant, layout, first, tmp_path):
     """While the versions differ, each of them takes over from the other."""
     package = with_epoch(built_package(), 1, tmp_path)
     pair = plant(package=previous_package(), rate=250, **layout)

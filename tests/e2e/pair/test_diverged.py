@@ -334,7 +334,7 @@ def test_a_tail_is_named_without_its_directory_and_a_damaged_one_is_said_to_be(p
     for command in ("show", "replay", "delete"):
         node = cluster.primary if command == "replay" else a
         assert "is not a name" in refused(node, "diverged", command, f"../diverged/{tail['name']}")
-    # A file on its own, as version 1.0.0 wrote it, is replayed to the current subscribers.
+    # A file on its own, as the preview wrote it, is replayed to the current subscribers.
     whole = (a.data("diverged") / tail["name"]).read_bytes()
     ctl_of(b).record("diverged", "delete", tail["name"], "--force")
     b.data("diverged").mkdir(exist_ok=True)

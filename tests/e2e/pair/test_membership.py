@@ -9,7 +9,7 @@ from support.followed import Sites
 
 pytestmark = pytest.mark.once
 
-# A node of a pair of version 1.0.0 writes this file.
+# A node of a pair that runs the preview writes this file.
 ROLE_EVENTS = ("tandemq role events 1\n60207165e82f0b5f\t"
                "1798559922188\t0\t\tstarted\treconciling\tit has no primary yet\n")
 
@@ -18,7 +18,7 @@ def contents(node):
     return {path: path.read_bytes() for path in node.data("").rglob("*") if path.is_file()}
 
 
-@pytest.mark.parametrize("has_mark", [True, False], ids=["current", "version 1.0.0"])
+@pytest.mark.parametrize("has_mark", [True, False], ids=["current", "preview"])
 def test_no_member_starts_as_a_single_broker_until_the_operator_says_so(tmp_path, has_mark):
     with Sites(tmp_path) as sites:
         a, b = sites.pair.nodes

@@ -19,7 +19,7 @@ from support.paths import ROOT
 
 PACKAGES = ("tandemq", "tandemq-kafka", "tandemq-sink-postgresql")
 COPIES = ROOT / "build/test-packages"
-FIRST_RELEASE = "b985cefe"  # The commit of version 1.0.0.
+PREVIEW_COMMIT = "b985cefe"
 RUN_ID = os.environ.get("PYTEST_XDIST_TESTRUNUID") or uuid.uuid4().hex  # The same in all workers.
 UNCOMPRESS = """
 ar x "$0" debian-binary
@@ -88,16 +88,16 @@ def uncompressed(package):
 
 
 def previous_package():
-    """Returns the broker's package of the first release, which it builds once from the history.
+    """Returns the broker's package of the preview, which it builds once from the history.
     PREVIOUS_PACKAGE names a package to use instead."""
     if other := os.environ.get("PREVIOUS_PACKAGE"):
         return pathlib.Path(other)
-    tree, pattern = ROOT / f"build/commit-{FIRST_RELEASE}", "build/deb/tandemq_*.deb"
+    tree, pattern = ROOT / f"build/commit-{PREVIEW_COMMIT}", "build/deb/tandemq_*.deb"
     with _build_lock():
         if not any(tree.glob(pattern)):
             shutil.rmtree(tree, ignore_errors=True)
             subprocess.run(["git", "clone", "--quiet", "--no-checkout", ROOT, tree], check=True)
-            subprocess.run(["git", "checkout", "--quiet", FIRST_RELEASE], cwd=tree, check=True)
+            subprocess.run(["git", "checkout", "--quiet", PREVIEW_COMMIT], cwd=tree, check=True)
             _make(["deb"], {}, tree)
     [package] = tree.glob(pattern)
     return package

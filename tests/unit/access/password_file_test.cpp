@@ -233,7 +233,7 @@ TEST_CASE("bcrypt reads 72 bytes of a password, and its cost is limited") {
     CHECK(error_of(head + tail).find("the bcrypt cost is") != std::string::npos);
 }
 
-TEST_CASE("the first release reads Mosquitto's hashes") {
+TEST_CASE("the preview reads Mosquitto's hashes") {
   for (const std::string& line : {kSha512Line, kPbkdf2Line})
     CHECK_FALSE(PasswordFile::parse(line).value().has_newer_kinds());
 }

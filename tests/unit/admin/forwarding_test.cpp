@@ -36,7 +36,7 @@ struct ForwardingPair {
     };
     handlers.rows["queue list"] = handlers.rows["clients list"];
     handlers.records["bridge delete"] = handlers.records["clients kick"];
-    // Like version 1.0, this handler returns only a part of the record each time.
+    // Like the preview, this handler returns only a part of the record each time.
     handlers.records["clients show"] = [this](const Json&) -> Result<Json> {
       return Json{{"connected", true}, {"page", ++pages}};
     };
@@ -174,7 +174,7 @@ TEST_CASE("a forced command reaches a primary whose command has no such argument
         "'clients kick' has no argument 'dry_run'.");
 }
 
-TEST_CASE("requests between the nodes keep the names of version 1.0, and its roles") {
+TEST_CASE("requests between the nodes keep the names of the preview, and its roles") {
   ForwardingPair pair;
   pair.welcome();
   pair.run("queue list", {{"limit", 5U}});
@@ -191,7 +191,7 @@ TEST_CASE("requests between the nodes keep the names of version 1.0, and its rol
     CHECK_MESSAGE(pair.requests.find('"' + old + '"') != std::string::npos, old);
 }
 
-TEST_CASE("a standby recognises an import with a hash that version 1.0 takes for a password") {
+TEST_CASE("a standby recognises an import with a hash that the preview takes for a password") {
   const auto expect = [](const char* password, bool is_newer) {
     const std::string text = std::string("# eve:$2b$04$x\nbob:plain\nann:") + password;
     const Json plain{{"text", text}};

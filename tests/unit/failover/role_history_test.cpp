@@ -27,7 +27,7 @@ TEST_CASE("the role history passes each event on, and keeps only the recent ones
   CHECK(history.events().size() == RoleHistory::kKept);
 }
 
-TEST_CASE("a damaged byte in the role.events of version 1.0.0 loses only its own line") {
+TEST_CASE("a damaged byte in the role.events of the preview loses only its own line") {
   const std::string fields = "7\t2\tpromoting\tserving\tsolo\twhy";
   const std::string line = format_hex(checksum(fields)) + "\t" + fields + "\n";
   const std::vector<RoleEvent> expected{{Instant{7}, 2, "promoting", "serving", "solo", "why"}};

@@ -67,7 +67,7 @@ TEST_CASE("the text of a witness record is the one that its header draws") {
         R"("renew":"0","released":false,"settled":true,"committed":"0"})");
 }
 
-TEST_CASE("a witness record of version 1.0.0 names no committed record") {
+TEST_CASE("a witness record of the preview names no committed record") {
   const std::string text = replaced(witness_text(alone()), R"(,"committed":"0")", "");
   CHECK(parse_witness_record(text).value() == alone());
 }

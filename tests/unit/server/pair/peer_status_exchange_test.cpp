@@ -155,12 +155,12 @@ TEST_CASE("settings that differ from those of the other node are told once; its 
   CHECK(fixture.about.blocker().text == "port 1883 is in use");
 }
 
-TEST_CASE("a peer of the first release is recognised by each status, also after a downgrade") {
+TEST_CASE("a peer that runs the preview is recognised by each status, also after a downgrade") {
   Fixture fixture;
-  CHECK_FALSE(fixture.about.peer_is_first_release());
-  for (const bool is_first : {true, false, true}) {
-    if (!is_first) fixture.about.on_frame(Report{Report::Kind::networks, ""}, "b", kNow);
+  CHECK_FALSE(fixture.about.peer_is_preview());
+  for (const bool is_preview : {true, false, true}) {
+    if (!is_preview) fixture.about.on_frame(Report{Report::Kind::networks, ""}, "b", kNow);
     fixture.about.on_frame(Readiness{}, "b", kNow);
-    CHECK(fixture.about.peer_is_first_release() == is_first);
+    CHECK(fixture.about.peer_is_preview() == is_preview);
   }
 }
