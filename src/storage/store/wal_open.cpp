@@ -165,7 +165,9 @@ Lsn Wal::scan_newest(Lsn required, Findings& findings) {
   SegmentFile& newest = segments_.back();
   const Place place = place_of(newest.first);
   WalSegmentReader reader(place.begin, options_.read_at);
-  reader.set_stale_sectors(read_stale_sums(findings));
+  std::string stale_sums = read_stale_sums(findings);
+  const bool is_recycled = !stale_sums.empty();  // No other segment has padding.
+  reader.set_stale_sectors(std::move(stale_sums));
   Mark end{newest.first, place.begin.offset};  // After the last valid record.
   std::optional<Mark> invalid;                 // The first invalid data.
   bool torn = true;
@@ -183,7 +185,7 @@ Lsn Wal::scan_newest(Lsn required, Findings& findings) {
     if (!invalid) {
       invalid = end;
       torn = reader.looks_torn();
-      is_padding = torn && reader.ends_with_padding();
+      is_padding = is_recycled && torn && reader.ends_with_padding();
     }
     if (!reader.skip_invalid_data()) break;
   }

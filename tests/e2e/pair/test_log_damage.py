@@ -7,9 +7,6 @@ import pytest
 from support.ctl import TIMEOUT_S, Ctl
 from support.wait import wait_until
 
-PAGE_BYTES = 4096
-GROUP_HEADER_BYTES = 24
-
 
 def log_files(one):
     return sorted((one.directory / "data" / "store").glob("records-*"))
@@ -55,10 +52,6 @@ def test_a_flipped_bit_in_the_last_record_is_damage(one, stop, tmp_path):
 
 def test_an_interrupted_write_is_cut_off_with_a_warning(one):
     one.stop()
-    # A group header that the end of a page cuts off is padding. A new term moves the log past it.
-    if -log_files(one)[-1].stat().st_size % PAGE_BYTES < GROUP_HEADER_BYTES:
-        one.start()
-        one.stop()
     with log_files(one)[-1].open("ab") as file:
         file.write(b"\xff" * 4)
     one.start()

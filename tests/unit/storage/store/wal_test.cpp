@@ -283,6 +283,20 @@ TEST_CASE("after a power loss, an unwritten sector in unsynced records is the en
   }
 }
 
+TEST_CASE("a partial group header near the end of a page is not padding in a new segment") {
+  constexpr std::uint64_t kBeforeRecord = kWalHeaderBytes + 24 + 8;  // Segment, group and record.
+  for (std::uint64_t room = 0; room <= 25; ++room) {
+    CAPTURE(room);
+    const TempDirectory directory;
+    const std::uint64_t size = kWalPageBytes - room;
+    opened(directory.path())->append(std::vector{record_of(1, noise(1, size - kBeforeRecord))});
+    const fs::path file = files_of(directory.path()).back();
+    REQUIRE(fs::file_size(file) == size);
+    std::ofstream(file, std::ios::binary | std::ios::app) << "\xff\xff\xff\xff";
+    CHECK(opened(directory.path())->torn_bytes() == 4);
+  }
+}
+
 TEST_CASE("the loss of the last records is damage, which a repair reports and leaves in place") {
   const TempDirectory directory;
   write(*opened(directory.path()), 1, 100);
