@@ -60,7 +60,7 @@ def main():
     profile.switch_off()
     before = os.getloadavg()[0]
     if asked.what == "takeover":
-        stats = after_a_takeover(asked.clients or 19_800, asked.rate, asked.harmed or 500)
+        stats = after_a_takeover(asked.clients or 19_000, asked.rate, asked.harmed or 500)
     else:
         stats = at_a_full_broker(asked.clients or 10_000, asked.rate, asked.harmed or 5_000)
     print(json.dumps({**stats, "load_before": before}, indent=1))

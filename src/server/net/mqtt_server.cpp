@@ -26,6 +26,8 @@ namespace tandemq {
 Config with_clients_max(const Config& config) {
   Config known = with_memory_limit(config);
   std::uint64_t files = open_files_max();
+  const std::uint32_t threads = parse_net_threads(config.threads_net, UINT32_MAX).value_or(0U);
+  if (files > 0) files -= std::min(extra_net_thread_files(threads), files - 1);  // 0 is unknown.
   if (uses_relay(config)) files -= std::min<std::uint64_t>(RelayAcceptor::kFilesMax, files / 2);
   known.limits.max_connections =
       clients_max(config.limits.max_connections, files, known.memory.max_bytes);

@@ -2,6 +2,8 @@
 does not serve those that have hung up, and after a takeover publishes the wills of those that are
 gone. tests/bench/crowd.py measures how long the clients wait."""
 
+import os
+
 import pytest
 
 from support import wire
@@ -10,8 +12,9 @@ from support.daemon import Daemon, frozen, stop_and_remove
 from support.monitoring import ANY_PORT, await_no_connections
 from support.rule import BOTH, NEW, rule
 
-FILES = 256  # The node reserves 124 of these.
-CLIENTS = FILES - 124
+FILES = 256  # The node reserves 164 of these.
+CLIENTS = FILES - 164
+TABLES_AND_LOGINS = 64  # Their part of the reserved files.
 
 
 @pytest.fixture
@@ -44,6 +47,15 @@ def test_out_of_files(short_of_files, version):
     assert broker.ask("status")["limits"]["max_connections"] == refused
     for client in clients:
         client.drop()
+
+
+@pytest.mark.once
+@pytest.mark.parametrize("threads", [0, 6, 16])
+def test_the_files_of_network_threads_are_not_promised_to_clients(daemon, threads):
+    broker = daemon(f"--threads.net={threads}", wrapper=lambda _: ["prlimit", f"--nofile={FILES}"])
+    clients = broker.ask("status")["connections_max"]
+    in_use = len(os.listdir(f"/proc/{broker.process.pid}/fd"))
+    assert in_use + TABLES_AND_LOGINS + clients <= FILES
 
 
 @rule("at a full broker, clients whose connections are dead are back at once from other addresses",
