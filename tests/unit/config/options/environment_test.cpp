@@ -3,6 +3,7 @@
 #include "base/text.hpp"
 #include "config/load.hpp"
 #include "config/options/options.hpp"
+#include "config/text_files.hpp"
 
 #include <set>
 #include <string>
@@ -23,6 +24,18 @@ LoadedConfig load(const Texts& variables, std::string_view file = "", const Text
 }
 
 }  // namespace
+
+TEST_CASE("the manual names each key whose values are not separated by spaces") {
+  const std::string page = read_text_file("docs/man/tandemqd.8").value();
+  const std::size_t begin = page.find("Spaces separate the values too, except for ");
+  REQUIRE(begin != std::string::npos);
+  const Texts words = split_words(page.substr(begin, page.find(".\n", begin) - begin), " ,\n");
+  const std::set<std::string> named(words.begin(), words.end());
+  for (const ConfigOption& option : config_options()) {
+    CAPTURE(option.key);
+    CHECK(named.contains(std::string(option.key)) == takes_rules(option));
+  }
+}
 
 TEST_CASE("each key has a variable of its own") {
   std::set<std::string> names = {std::string(kUsersVariable), "TANDEMQ_SOCKET",
