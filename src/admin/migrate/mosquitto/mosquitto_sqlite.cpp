@@ -18,6 +18,14 @@ namespace {
 
 using mqtt::PropertyId;
 
+// Returns whether `item` is an object whose identifier and name, if present, are strings.
+bool is_property_object(const Json& item) {
+  const auto is_text = [&item](const char* key) {
+    return !item.contains(key) || item.at(key).is_string();
+  };
+  return item.is_object() && is_text("identifier") && is_text("name");
+}
+
 void add_property(const Json& item, mqtt::Properties& properties) {
   const std::string identifier = text_of(item, "identifier");
   const auto value = item.find("value");
@@ -34,14 +42,16 @@ void add_property(const Json& item, mqtt::Properties& properties) {
 }
 
 // Parses a JSON array as Mosquitto writes it; an empty text has no properties. Returns nothing if
-// the text is no array or no packet can hold the values: SQLite does not limit their size.
+// the text has another form or no packet can hold the values: SQLite does not limit their size.
 std::optional<mqtt::Properties> properties_of_json(ByteView text) {
   mqtt::Properties properties;
   if (text.empty()) return properties;
   const Result<Json> list = parse_json(text);
   if (!list || !list->is_array()) return std::nullopt;
-  for (const Json& item : *list)
-    if (item.is_object()) add_property(item, properties);
+  for (const Json& item : *list) {
+    if (!is_property_object(item)) return std::nullopt;
+    add_property(item, properties);
+  }
   const bool fit = std::ranges::all_of(properties.list(), [](const mqtt::Property& property) {
     return property.text.size() <= UINT16_MAX && property.value.size() <= UINT16_MAX;
   });

@@ -148,6 +148,19 @@ TEST_CASE("values that no packet can hold are left out and reported") {
   for (const Line& line : db.lines) CHECK(parse_line(line_text(line)).has_value());
 }
 
+TEST_CASE("properties whose identifier or name is not a string are left out and reported") {
+  for (const char* start : {R"("identifier":)", R"("identifier":"user-property","name":)"})
+    for (const char* wrong : {"7", "null", "true", "[]", "{}"}) {
+      const std::string statement =
+          std::string(R"(UPDATE base_msgs SET properties = '[{"value":"v",)") + start + wrong +
+          "}]'";
+      CAPTURE(statement);
+      const MosquittoDb db = read_changed(statement.c_str());
+      CHECK(reports(db, "Properties of a message left out"));
+      CHECK(deliveries_of(db, "member") == Words{"jobs/1@1"});
+    }
+}
+
 TEST_CASE("a client of Mosquitto does not become a bridge or a sink by its client id") {
   const MosquittoDb db = read_changed(R"sql(
       UPDATE clients SET client_id = '$bridge/west' WHERE client_id = 'old';
