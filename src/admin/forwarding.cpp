@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <memory>
 #include <string>
@@ -128,7 +129,7 @@ Result<const Command*> find_forwarded(const AdminCall& call) {
 
 // Returns the first page, and fills in `call` for the audit trail.
 Result<Json> execute_forwarded(const CommandHandlers& handlers, std::string_view request,
-                               AdminCall& call, ForwardedCommands::PageSource& next) {
+                               AdminCall& call, ForwardedCommands::PageSource& next) try {
   const std::size_t head_size = std::min(request.find('\n'), request.size());
   const Result<Json> head = parse_json(request.substr(0, head_size));
   Result<Json> arguments = parse_json(request.substr(head_size));
@@ -150,6 +151,8 @@ Result<Json> execute_forwarded(const CommandHandlers& handlers, std::string_view
     return Json{{"rows", std::move(rows)}, {"more", more}};
   };
   return Json::object();
+} catch (const std::exception&) {
+  return failure(std::string(kFailedOnPrimary));
 }
 
 }  // namespace

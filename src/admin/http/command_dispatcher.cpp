@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <exception>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -99,7 +100,14 @@ CommandDispatcher::CommandDispatcher(CommandHandlers handlers, CallReport report
 
 void CommandDispatcher::respond(HttpConnection& connection, OutgoingResponse& response,
                                 AdminCall call, const CallerRights& rights) {
-  call.error = execute(connection, call, response, rights);
+  try {
+    call.error = execute(connection, call, response, rights);
+  } catch (const std::exception& exception) {
+    // The handler may have changed something already, so the call must be reported.
+    log_request_exception(connection.request().path, exception);
+    response = {};
+    call.error = refuse(response, 500, kRequestFailed);
+  }
   report(std::move(call));
 }
 
@@ -136,9 +144,15 @@ Result<RowSource> CommandDispatcher::open_live(const Json& entry, AdminCall call
   const Command& command = *merged_command(entry);
   Json arguments = entry.value("arguments", Json::object());
   call.command = command.name;
-  Result<RowSource> source = accept_call(command, arguments, call).and_then([&] {
-    return handlers_.open_rows(command, arguments, call);
-  });
+  const auto open_rows = [&]() -> Result<RowSource> {
+    try {
+      return handlers_.open_rows(command, arguments, call);
+    } catch (const std::exception& exception) {
+      log_request_exception("/v1/streams", exception);
+      return failure(std::string(kRequestFailed));
+    }
+  };
+  Result<RowSource> source = accept_call(command, arguments, call).and_then(open_rows);
   if (!source && call.error.empty()) call.error = source.error().text;
   report(std::move(call));
   return source;

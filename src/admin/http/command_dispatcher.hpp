@@ -2,8 +2,8 @@
 // reports the call for the audit trail. POST /v1/clients/list has the arguments as a JSON object in
 // its body. The response is one object, or one JSON line per row until the rows end or the client
 // disconnects. Errors: 400 invalid arguments, 401 session ended, 403 forbidden, 404 unknown
-// command, 409 command failed, 413 body too long, 503 too many streams. Owned by a server, and
-// called concurrently on its threads.
+// command, 409 command failed, 413 body too long, 500 exception, 503 too many streams. Owned by a
+// server, and called concurrently on its threads.
 #pragma once
 
 #include "admin/commands/admin_call.hpp"

@@ -238,7 +238,7 @@ void HttpConnection::respond(const std::function<void(OutgoingResponse&)>& handl
   } catch (const std::exception& exception) {
     log_request_exception(request().path, exception);
     response = {};
-    refuse(response, 500, "The request failed: out of memory, or a bug in the broker.");
+    refuse(response, 500, kRequestFailed);
   }
   try {
     if (is_trusted()) return send_response(response);

@@ -104,6 +104,9 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   std::string output_;  // The response to an untrusted client.
 };
 
+// The error of a request that an exception has ended, for the caller and for the audit trail.
+inline constexpr const char* kRequestFailed =
+    "The request failed: out of memory, or a bug in the broker.";
 // Writes one line to the standard error, without allocating memory. The line names only the type of
 // the exception, because the message may quote a secret. Any thread.
 void log_request_exception(std::string_view path, const std::exception& exception);

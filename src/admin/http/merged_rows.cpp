@@ -51,7 +51,7 @@ class RowMerger {
     }
   } catch (const std::exception& exception) {
     log_request_exception("/v1/streams", exception);
-    fail(index, "The request failed: out of memory, or a bug in the broker.");
+    fail(index, kRequestFailed);
   }
 
   void fail(std::size_t index, const std::string& message) {

@@ -103,8 +103,7 @@ void ForwardedCommands::run(std::uint64_t number, const std::shared_ptr<Job>& jo
     try {
       page = split_into_parts(json_text(work(*job)));
     } catch (const std::exception&) {
-      page = split_into_parts(json_text(encode_error(
-          {"The request failed on the primary: out of memory, or a bug in the broker."})));
+      page = split_into_parts(json_text(encode_error({kFailedOnPrimary})));
     }
     asio::post(core_, [finish, page = std::move(page)]() mutable { finish(std::move(page)); });
   };

@@ -23,6 +23,10 @@
 
 namespace tandemq {
 
+// The error of a forwarded command that an exception has ended.
+inline constexpr const char* kFailedOnPrimary =
+    "The request failed on the primary: out of memory, or a bug in the broker.";
+
 class ForwardedCommands {
  public:
   // Returns the next page, a JSON object. It is the last one unless it has "more": true.

@@ -34,6 +34,9 @@ struct ForwardingPair {
         return pages != last_page;
       };
     };
+    handlers.records["bridge pause"] = [](const Json& arguments) -> Result<Json> {
+      return arguments.at("absent");  // Raises an exception.
+    };
     handlers.rows["queue list"] = handlers.rows["clients list"];
     handlers.records["bridge delete"] = handlers.records["clients kick"];
     // Like the preview, this handler returns only a part of the record each time.
@@ -118,6 +121,14 @@ TEST_CASE("a standby gets the record, the rows or the error of its primary") {
   CHECK(pair.audited.error == "No such client.");
   CHECK(pair.audited.peer.value().uid == 1'000);
   CHECK(pair.audited.peer.value().pid == 77);
+}
+
+TEST_CASE("a primary audits a forwarded command whose handler raises an exception") {
+  ForwardingPair pair;
+  pair.welcome();
+  CHECK(pair.run("bridge pause", {{"name", "west"}}) == std::string(kFailedOnPrimary));
+  CHECK(pair.audited.command == "bridge pause");
+  CHECK(pair.audited.error.starts_with("The request failed on the primary"));
 }
 
 TEST_CASE("a forwarded request of 64 MB never fills the link") {

@@ -262,6 +262,29 @@ TEST_CASE("an exception in a stream fails only its request, and frees its place"
   }
 }
 
+TEST_CASE("a command whose handler raises an exception is reported for the audit trail") {
+  const Directory directory;
+  CommandHandlers handlers = echoes();
+  handlers.records["clients kick"] = nullptr;  // A call raises std::bad_function_call.
+  handlers.rows["clients list"] = nullptr;
+  std::mutex mutex;
+  std::vector<AdminCall> calls;
+  AdminSocket socket(directory.socket());
+  AdminServer server(socket, std::move(handlers), [&](AdminCall&& call) {
+    const std::scoped_lock lock(mutex);
+    calls.push_back(std::move(call));
+  });
+  REQUIRE(server.start().has_value());
+  CHECK(run(directory, "clients kick", {{"client", "a"}}).failure.has_value());
+  CHECK(run(directory, "clients list", Json::object()).failure.has_value());
+  const std::scoped_lock lock(mutex);
+  REQUIRE(calls.size() == 2);
+  CHECK(calls[0].command == "clients kick");
+  CHECK(text_of(calls[0].arguments, "client") == "a");
+  CHECK(calls[1].command == "clients list");
+  for (const AdminCall& call : calls) CHECK(call.error.starts_with("The request failed"));
+}
+
 TEST_CASE("stopping the server ends streams that have no end") {
   const Directory directory;
   CommandHandlers handlers = echoes();
