@@ -4,7 +4,7 @@
 Run it once for each minor release, and never change the result. Later versions must read it:
 tests/e2e/admin/test_releases_stay_readable.py checks that.
 
-  data.tar.gz      data.dir after a crash, with tables and WAL, and its store.archive_dir
+  data.tar.gz      data.dir after a crash, with tables, WAL and timeline, and its store.archive_dir
   backup.tar.gz    a compressed file of 'backup create', with the first half of the messages
   export.jsonl     a file of 'export'
   passwd, acl      a password file and access rules
@@ -44,9 +44,11 @@ LAST_PAYLOAD = "the end of the sample"
 
 
 def configure(one):
-    """Starts the broker with a user, access rules, a console account and a paused bridge."""
+    """Starts the broker with users, tokens, access rules, a console account and a paused bridge."""
     (one.directory / "acl").write_text(sample.RULES)
     (one.directory / "passwd").touch(0o600)
+    (one.directory / "passwd").write_text(f"{sample.IMPORTED_LOGIN[0]}:{sample.IMPORTED_HASH}\n")
+    one.accept_tokens()
     one.start_with(f"--auth.acl_file={one.directory / 'acl'}",
                    f"--auth.password_file={one.directory / 'passwd'}",
                    f"--store.archive_dir={one.directory / 'archive'}")
@@ -71,12 +73,14 @@ def write_sample(one, target):
     ctl = ctl_of(one)
     configure(one)
     sample.leave_messages(one, sample.HALVES[0])
+    sample.leave_additions(one, sample.HALVES[0])
     one.stop()  # Writes the tables.
     one.start()
     backup = one.directory / "backup.tar"
     ctl.text("backup", "create", str(backup), "--store-only")
     (target / "backup.tar.gz").write_bytes(gzip.compress(backup.read_bytes(), mtime=0))
     sample.leave_messages(one, sample.HALVES[1])
+    sample.leave_additions(one, sample.HALVES[1])
     (target / "export.jsonl").write_text(ctl.text("export"))
     crash(one)
     with tarfile.open(target / "data.tar.gz", "w:gz") as tar:

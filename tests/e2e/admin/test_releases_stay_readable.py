@@ -16,10 +16,11 @@ from support.daemon import CHECK_CONFIG, run_daemon
 from support.interfaces import interfaces
 from support.paths import ROOT
 from support.profile import OPEN
-from support.release_sample import ACCOUNT, HALVES, SampleBroker, bridge_text, check_messages
+from support.release_sample import (ACCOUNT, HALVES, PREVIEW, SampleBroker, bridge_text,
+                                    check_additions, check_messages)
 
 RELEASES = sorted((ROOT / "tests/data").glob("release-*"))
-assert RELEASES, "tests/data has no release sample"
+assert {PREVIEW, "release-1.0"} <= {path.name for path in RELEASES}, "a release sample is missing"
 
 pytestmark = pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.name)
 
@@ -38,6 +39,8 @@ def unpack(release, one, name):
 
 def start_with_files(release, one):
     passwords, rules = (shutil.copy(release / name, one.directory) for name in ("passwd", "acl"))
+    if release.name != PREVIEW:
+        one.accept_tokens()
     one.start_with(f"--auth.password_file={passwords}", f"--auth.acl_file={rules}")
 
 
@@ -46,10 +49,21 @@ def check_all_messages(one):
         check_messages(one, half)
 
 
+def check_store(release, one):
+    """Also checks the data that an export omits."""
+    check_all_messages(one)
+    if release.name != PREVIEW:
+        for half in HALVES:
+            check_additions(one, half)
+
+
 def test_the_data_directory_delivers_its_content(release, one, daemon):
     unpack(release, one, "data")
     start_with_files(release, one)
-    check_all_messages(one)
+    check_store(release, one)
+    if release.name != PREVIEW:
+        events = one.ask_rows("events", client="early-lost")
+        assert {"connected", "disconnected"} <= {row.get("kind") for row in events}
 
     remote = daemon(OPEN)
     with remote.connected() as reader:
@@ -69,7 +83,7 @@ def test_the_backup_is_restored_and_rolled_forward(release, one):
     ctl_of(one).text("backup", "restore", str(backup), f"--data-dir={one.directory / 'data'}",
                      f"--archive={one.directory / 'archive'}")
     one.start()  # Without files, so the users and the rules must come from the store.
-    check_all_messages(one)
+    check_store(release, one)
     one.stop()
 
 

@@ -11,6 +11,7 @@ from support.admin_http import ADMIN_HTTP
 from support.client import Client
 from support.daemon import Daemon
 from support.sessions import await_away
+from support.tokens import Key, key_set, token_options
 
 LOGIN = ("line4", "sample password")
 ACCOUNT = {"user": "olga", "password": "sample account password"}
@@ -24,6 +25,9 @@ OPEN_ID = 77  # The packet identifier of a QoS 2 PUBLISH that awaits its PUBREL.
 NOT_AUTHORIZED = 0x87
 # One half is in the tables and in the backup, the other only in the WAL and its archive.
 HALVES = ("early", "late")
+PREVIEW = "release-b985cefe"  # This sample lacks the content of leave_additions().
+IMPORTED_LOGIN = ("imported", "right")
+IMPORTED_HASH = "$2b$04$abcdefghijklmnopqrstuuFmEfrkTQnczNzw475xE2VhDrK1uwJiC"
 
 
 def bridge_text(port):
@@ -37,9 +41,14 @@ class SampleBroker(Daemon):
         # During a grace period, the return of a client would cancel its will.
         super().__init__(["--auth.anonymous=false", "--mqtt.will_grace_s=0", ADMIN_HTTP])
         self.options.append(f"--audit.destination={self.directory / 'audit.log'}")
+        self.key = Key(self.directory, "HS256")
 
     def begin(self):
         """Does not start the process."""
+
+    def accept_tokens(self):
+        keys = key_set(self.directory / "keys.json", self.key)
+        self.options += [option for option in token_options(keys) if option not in self.options]
 
     def start_with(self, *options):
         self.options += options
@@ -47,8 +56,8 @@ class SampleBroker(Daemon):
 
 
 @contextlib.contextmanager
-def visit(one, client_id, **options):
-    with Client(one.port, login=LOGIN) as client:
+def visit(one, client_id, login=LOGIN, **options):
+    with Client(one.port, login=login) as client:
         client.session_present = client.connect(client_id, **options).session_present
         yield client
 
@@ -111,3 +120,38 @@ def check_messages(one, half):
         watcher.take("running", retain=True, props=PROPERTIES)
         with visit(one, f"{half}-mortal"):  # A clean start ends the session, so its will is due.
             watcher.take("gone", topic=f"{top}/will")
+
+
+def token_login(one, topics):
+    """Returns the login of a user whom only the token allows to read `topics`."""
+    return "ann", one.key.token(acl={"sub": [topics]})
+
+
+def leave_additions(one, half):
+    """Leaves the data that version 1.0 has added: a $queue subscription, a session with the topic
+    rules of its token, and a published will, which is marked as one."""
+    top = f"plant/{half}"
+    with visit(one, f"{half}-worker", **PERSISTENT) as worker:
+        worker.subscribe((f"$queue/{top}/tasks", 1))
+        worker.disconnect()
+    with visit(one, f"{half}-bearer", token_login(one, f"{top}/orders"), **PERSISTENT) as bearer:
+        bearer.subscribe((f"{top}/orders", 1))
+        bearer.disconnect()
+    with visit(one, f"{half}-observer") as observer:
+        observer.subscribe((f"{top}/tasks", 1))
+        with visit(one, f"{half}-lost", will=wire.Will(f"{top}/tasks", b"search", 1)) as lost:
+            lost.drop()
+        observer.take("search")
+
+
+def check_additions(one, half):
+    """Checks the data of leave_additions(), and the user with a bcrypt hash."""
+    top = f"plant/{half}"
+    with visit(one, f"{half}-worker", **PERSISTENT) as worker:
+        worker.take("search", topic=f"{top}/tasks")
+    with visit(one, f"{half}-office") as office:  # Only the stored rules allow the delivery.
+        office.publish(f"{top}/orders", "order", 1)
+    with visit(one, f"{half}-bearer", token_login(one, f"{top}/orders"), **PERSISTENT) as bearer:
+        bearer.take("order")
+    with visit(one, f"{half}-imported", IMPORTED_LOGIN) as imported:
+        imported.ping()
