@@ -14,6 +14,7 @@ E2E = pathlib.Path(__file__).resolve().parents[1] / "e2e"
 sys.path.insert(0, str(E2E))
 
 # pylint: disable=wrong-import-position
+from cpu import cpu_s  # noqa: E402
 from support.fortress import Fortress  # noqa: E402
 from hostile import ATTACKS  # noqa: E402
 
@@ -32,11 +33,6 @@ The attackers share the load's core at a lower priority, and connect from a hund
 
 def memory_mb(pid):
     return int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[1]) * 4096 / 1e6
-
-
-def cpu_s(pid):
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 class Watch:

@@ -11,6 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
 import far  # noqa: E402
+from cpu import cpu_us  # noqa: E402
 from support import wire  # noqa: E402
 from support.client import Client  # noqa: E402
 from support.daemon import Daemon  # noqa: E402
@@ -18,7 +19,6 @@ from support.netns import Network  # noqa: E402
 from support.pair import Node  # noqa: E402
 from support.ports import free_port  # noqa: E402
 from support.ctl import ctl_of  # noqa: E402
-from tls import cpu_us  # noqa: E402
 
 MESSAGES = 900_000
 WINDOW = 1_000

@@ -16,6 +16,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
 from bookkeeping import long_steps  # noqa: E402
+from cpu import cpu_s  # noqa: E402
 from peers import FLASHMQ_SETTINGS  # noqa: E402
 from support import wire  # noqa: E402
 from support.broadcasts import TOPIC, device, import_sessions  # noqa: E402
@@ -32,18 +33,13 @@ def step_budget_ms(sessions):
     return 25 if sessions <= 100_000 else 100
 
 
-def cpu_s(processes):
-    return sum(int((task / "schedstat").read_text().split()[0]) for process in processes
-               for task in pathlib.Path(f"/proc/{process.pid}/task").iterdir()) / 1e9
-
-
 def broadcast(port, processes, options):
     """Returns the microseconds of CPU for a receiver: of all messages, and of the spaced ones."""
     def send(count, space_s):
         for _ in range(count):
             assert sender.publish(TOPIC, bytes(100), qos=1).reason == 0
             time.sleep(space_s)
-        return cpu_s(processes)
+        return sum(cpu_s(process.pid) for process in processes)
 
     with Client(port) as sender:
         sender.connect()

@@ -15,7 +15,7 @@ import confluent_kafka
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
-from replicated import cpu_s  # noqa: E402
+from cpu import cpu_s  # noqa: E402
 from support import kafka as servers  # noqa: E402
 from support import wire  # noqa: E402
 from support.balanced import SESSION  # noqa: E402

@@ -20,6 +20,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
+from cpu import cpu_s  # noqa: E402
 from support import profile  # noqa: E402
 from support.ctl import ctl_of  # noqa: E402
 from support.pair import Pair, as_shipped  # noqa: E402
@@ -83,9 +84,7 @@ class Site:
                 pass
 
     def cpu_s(self):
-        """Uses the clock of clock_getcpuclockid(3), which counts threads that have ended too."""
-        clocks = (~node.process.pid << 3 | 2 for node in self.pair.nodes)
-        return sum(map(time.clock_gettime, clocks)) + sum(self.pulls_s)
+        return sum(cpu_s(node.process.pid) for node in self.pair.nodes) + sum(self.pulls_s)
 
     def measure_ms(self, change, count):
         before = self.cpu_s()

@@ -15,6 +15,7 @@ from unittest import mock
 import peers
 import replicated
 import sinks  # This import also makes `support` importable.
+from cpu import cpu_us
 
 # pylint: disable=wrong-import-order
 from support import wire
@@ -23,7 +24,6 @@ from support.certificates import Authority
 from support.client import Client
 from support.postgres import Postgres
 from support.wait import wait_until
-from tls import cpu_us
 
 USERS = [f"device-{number}" for number in range(50)]
 MOSQUITTO_ITERATIONS = 1000  # The default of mosquitto_passwd 2.1.

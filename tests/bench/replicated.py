@@ -12,6 +12,8 @@ import sys
 import tempfile
 import time
 
+from cpu import cpu_s
+
 METHOD = """\
 ## Cost of a standby
 
@@ -36,12 +38,6 @@ SYNC_LIMIT_S = 300
 PAUSED_LOAD = "pairs --qos 1 --persistent --connections 2 --size 50000 --window 16 --messages 2000"
 PAUSED_BUDGET_MB = 100
 CONNECT = bytes((0x10, 16, 0, 4)) + b"MQTT" + bytes((4, 2, 0, 60, 0, 4)) + b"test"
-
-
-def cpu_s(pid):
-    with open(f"/proc/{pid}/stat") as stat:
-        fields = stat.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 class Node:

@@ -12,12 +12,12 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
+from cpu import cpu_us  # noqa: E402
 from support import wire  # noqa: E402
 from support.client import Client  # noqa: E402
 from support.daemon import Daemon  # noqa: E402
 from support.postgres import Postgres, Sink  # noqa: E402
 from support.wait import wait_until  # noqa: E402
-from tls import cpu_us  # noqa: E402
 
 MESSAGES = 200_000
 TOPICS = 100

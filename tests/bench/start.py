@@ -6,7 +6,6 @@ Fails if a message is missing after the start, or if the median ratio exceeds it
 
 import argparse
 import contextlib
-import ctypes
 import pathlib
 import random
 import statistics
@@ -16,6 +15,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
+from cpu import cpu_s  # noqa: E402
 from support import wire  # noqa: E402
 from support.daemon import Daemon  # noqa: E402
 from support.ports import is_listening  # noqa: E402
@@ -23,13 +23,6 @@ from support.wait import wait_until  # noqa: E402
 
 PAYLOAD_SIZE, BURST = 100, 1_000
 RATIO_MAX = 0.1
-
-
-def cpu_s(daemon):
-    """Returns the CPU time of all threads, including those that have ended."""
-    clock = ctypes.c_int()
-    assert ctypes.CDLL(None).clock_getcpuclockid(daemon.process.pid, ctypes.byref(clock)) == 0
-    return time.clock_gettime(clock.value)
 
 
 def fill(daemon, messages, sessions):
@@ -47,13 +40,13 @@ def fill(daemon, messages, sessions):
             bursts[publisher, stack.enter_context(publisher.socket.makefile("rb"))] = b"".join(
                 wire.publish(f"plant/{i}", random.randbytes(PAYLOAD_SIZE // 2).hex(), 1, packet_id,
                              version=wire.V311) for packet_id in packet_ids)
-        began_s = cpu_s(daemon)
+        began_s = cpu_s(daemon.process.pid)
         for _ in range(messages // BURST):
             for (publisher, _), burst in bursts.items():
                 publisher.send(burst)
             for _, responses in bursts:
                 assert responses.read(len(acks)) == acks
-        return cpu_s(daemon) - began_s
+        return cpu_s(daemon.process.pid) - began_s
 
 
 def measure(messages, sessions):
@@ -66,7 +59,7 @@ def measure(messages, sessions):
         daemon.launch()
         wait_until(lambda: is_listening(daemon.port), "the daemon to listen", daemon.text)
         with daemon.connected():
-            start_s, elapsed_s = cpu_s(daemon), time.monotonic() - began
+            start_s, elapsed_s = cpu_s(daemon.process.pid), time.monotonic() - began
         assert f"recovered {sessions} sessions, {messages} messages" in daemon.text(), daemon.text()
     finally:
         daemon.remove()

@@ -10,6 +10,7 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
+from cpu import cpu_us  # noqa: E402
 from support.certificates import Authority  # noqa: E402
 from support.client import Client  # noqa: E402
 from support.tls_client import TlsClient, context  # noqa: E402
@@ -38,12 +39,6 @@ as fast as they can.
 IDLE_METHOD = """
 With {connections:,} idle TLS 1.3 connections, each connection uses {kb:.1f} KB of memory.
 """
-
-
-def cpu_us(pid):
-    """Returns the CPU time of all threads in microseconds, as the scheduler counts it."""
-    tasks = pathlib.Path(f"/proc/{pid}/task").iterdir()
-    return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1000
 
 
 class Bench:
