@@ -62,7 +62,9 @@ long-kafka:
 	$(call long_tests,kafka_outages kafka_scaling)
 long-sparkplug:
 	$(call long_tests,sparkplug_real)
+# The upgrade test builds commit b985cefe, which needs cpp-httplib.
 long-machines:
+	$(STEP) packaging/install_deps <(echo libcpp-httplib-dev)
 	$(call long_tests,floating_pair pair_faults releases upgrades)
 long-plant-machines:
 	$(STEP) $(PYTEST) -n0 --full tests/e2e/packages/test_plant_machines.py $(ARGS)
