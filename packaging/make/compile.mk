@@ -3,12 +3,15 @@
 .PHONY: FORCE
 
 # Unpacks the arm64 libraries into a sysroot, without installing them.
+# Debian 12's libcrypt.so is an absolute link. If it dangled, the linker would take libcrypt.a.
 build/arm64/root: packaging/deps.txt packaging/sink_deps.txt
 	$(call say,ROOT,$@)
 	$(Q)rm -rf $@.new && mkdir -p $(@D)
 	$(Q)mmdebstrap --quiet --variant=extract --architectures=arm64 \
 	  --include=$$(grep -ho '^[^ ]*-dev' $^ | paste -sd,) \
 	  $$(. /etc/os-release && echo $$VERSION_CODENAME) $@.new
+	$(Q)for link in $$(find $@.new -name libcrypt.so -lname '/*'); do \
+	  ln -sfr $@.new$$(readlink $$link) $$link; done
 	$(Q)rm -rf $@ && mv $@.new $@ && touch $@
 
 # $(call update,COMMAND) writes the output of COMMAND to the target, but only if it has changed.
