@@ -23,12 +23,14 @@ CLEANER = ('timeout "$1" cat; fsfreeze --unfreeze "$0/mount"; '
 class Disk:
     def __init__(self, size=IMAGE_BYTES, original=None, lifetime_s=LIFETIME_S):
         """Mounts an empty disk of `size` bytes, or a copy of `original` that lacks everything that
-        is only in the page cache. A `lifetime_s` of 0 keeps the disk until this process ends."""
+        is only in the page cache. A `lifetime_s` of 0 keeps the disk until this process ends. A
+        copy lives as long as its original was allowed to."""
+        self.lifetime_s = original.lifetime_s if original else lifetime_s
         directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-disk-"))
         self.path, self._image = directory / "mount", directory / "image"
         self.path.mkdir()
         self._cleaner = subprocess.Popen(
-            ["sh", "-c", CLEANER, directory, str(lifetime_s)], stdin=subprocess.PIPE,
+            ["sh", "-c", CLEANER, directory, str(self.lifetime_s)], stdin=subprocess.PIPE,
             stderr=subprocess.DEVNULL, start_new_session=True)
         if original:
             wait_until(lambda: original.copy_image(self._image), "a consistent copy of the disk")

@@ -17,7 +17,9 @@ class SlowDevices:
     """Each device takes `delay_s` to respond to the server's part of the handshake, and has a
     persistent session and a will on status/NAME. Connections stay open until the `with` ends."""
 
-    def __init__(self, authority, delay_s):
+    def __init__(self, authority, delay_s, host=None, login=wire.LOGIN):
+        """`host` is the broker's address, if the broker is not on loopback."""
+        self.host, self.login = host, login
         self.context, self.delay_s = context(authority), delay_s
         # The system's openssl.cnf may select P-384, which costs both sides several times as much.
         self.context.set_ecdh_curve("prime256v1")
@@ -59,9 +61,9 @@ class SlowDevices:
     async def try_once(self, connection, port, name):
         loop = asyncio.get_running_loop()
         connection.setblocking(False)
-        await loop.sock_connect(connection, ("127.0.0.1", port))
+        await loop.sock_connect(connection, (self.host or "127.0.0.1", port))
         incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
-        tls = self.context.wrap_bio(incoming, outgoing, server_hostname="localhost")
+        tls = self.context.wrap_bio(incoming, outgoing, server_hostname=self.host or "localhost")
 
         async def exchange():
             await loop.sock_sendall(connection, outgoing.read())
@@ -90,6 +92,6 @@ class SlowDevices:
         # With TLS 1.3, the client's Finished is still unsent.
         await asyncio.sleep(await shake_hands() + self.delay_s - time.monotonic())
         will = wire.Will(f"status/{name}", qos=1)
-        tls.write(wire.connect(name, wire.V311, clean=False, will=will))
+        tls.write(wire.connect(name, wire.V311, clean=False, will=will, login=self.login))
         connack = await read_connack()
         assert connack in (b"\x20\x02\x00\x00", b"\x20\x02\x01\x00"), connack
