@@ -15,10 +15,11 @@ import traceback
 
 from soak import report, truth
 from soak.chores import Chores
-from soak.faults import KINDS, NODE, PRIMARY, WITNESS_KINDS, Faults, schedule
+from soak.faults import KINDS, NODE, PRIMARY, SPLIT, WITNESS_KINDS, Faults, schedule
 from soak.ledger import Ledger
 from soak.load import AT_PAIR, BRIDGED, USERS, Load
-from soak.plant import FOLLOWER, OFFICE, PACKAGES, Failure, Plant
+from soak.on_call import QUIET_S, OnCall
+from soak.plant import FAST_SCRUB, FOLLOWER, OFFICE, PACKAGES, SMALL_STORE, Failure, Plant
 from soak.resources import SAMPLES_MIN, WARM_UP_S, Resources
 from support.alert_servers import Webhook
 from support.packages import built_package
@@ -30,18 +31,19 @@ STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 class Soak:
-    def __init__(self, plant, seed):
+    def __init__(self, plant, seed, has_small_store):
         self.plant, self.ledger = plant, plant.ledger
         self.seed, self.rng = seed, random.Random(seed)
         self.load = Load(plant, seed)
         self.chores = Chores(plant, self.load, self.rng)
-        self.faults = Faults(plant, self.load, self.chores, self.rng)
-        self.resources = Resources()
+        self.hook = plant.stack.enter_context(contextlib.closing(Webhook(OFFICE)))
+        self.on_call = OnCall(plant, self.hook)
+        self.faults = Faults(plant, self.load, self.chores, self.on_call, self.rng)
+        self.resources = Resources(has_small_store)
         self.expects_trend = False  # Set if the last quarter was long enough to judge the primary.
         self.outcomes = []
         self.verdicts = []  # On the timeline; see truth.py.
         self.timeline = {}  # The evidence for the verdicts.
-        self.hook = plant.stack.enter_context(contextlib.closing(Webhook(OFFICE)))
         self.began = time.monotonic()
 
     def age_s(self):
@@ -58,6 +60,7 @@ class Soak:
             self.faults.keeps_primary = index >= count - len(last)
             if index % FAULTS_PER_SHIFT == 0:
                 self.load.change_shifts()
+            self.plant.trim_disks()
             self.chores.do_routine()
             self.chores.admit_guest(self.rng.choice(self.plant.nodes))
             self.plant.pause(index * interval_s - self.age_s())
@@ -67,17 +70,22 @@ class Soak:
             self._play(kind, count, spares_a=is_second_half)
         self.plant.pause(count * interval_s - self.age_s())
         self.expects_trend = (len(last) - 2 * SAMPLES_MIN) * interval_s > WARM_UP_S
+        self._settle()
         self._verify_timeline(loaded_at)
+        self.on_call.begin("the loss of the site")
         self._lose_site()
 
     def _verify_timeline(self, since):
-        events = self.plant.events(since)
+        rows = {(row["at"], row["kind"], row["code"], row["subject"], row["node"]): row
+                for row in self.faults.saved_events + self.plant.events(since)
+                if row["at"] >= since * 1000}
+        events = [rows[key] for key in sorted(rows)]
         delivered = {(alert.get("kind"), alert["subject"])
                      for post in self.hook.posts for alert in post["alerts"]}
         gaps = [gap for gap in self.load.gaps if gap[0] >= since]
-        self.verdicts = truth.verify_outages(events,
-                                             gaps) + truth.verify_warnings(events, delivered)
-        self.timeline = {"events": events, "gaps": gaps}
+        self.verdicts = (truth.verify_outages(events, gaps, self.faults.blackouts)
+                         + truth.verify_warnings(events, delivered))
+        self.timeline = {"events": events, "gaps": gaps, "alerts": self.hook.posts}
 
     def _node_with(self, role):
         primary = self.plant.primary()
@@ -86,6 +94,8 @@ class Soak:
     def _play(self, kind, count, spares_a):
         """If the processes of node a are spared, a leak in them has time to show."""
         plant = self.plant
+        self._settle()
+        self.on_call.begin(f"fault {len(self.outcomes) + 1}, {kind.name}")
         if spares_a and kind.ends == NODE and self._node_with(kind.role) is plant.nodes[0]:
             self.faults.switch_over(None)
             plant.await_whole()
@@ -99,9 +109,12 @@ class Soak:
             plant.pause(AFTERMATH_S)
             plant.await_whole()
             plant.await_services()
-            mark = self.load.await_delivery()
+            mark = self.ledger.mark()
+            plant.until(lambda: self.on_call.replay_if_asked() or self.load.missing(mark),
+                        "all messages to arrive")
             outcome = report.Outcome(kind.name, self.ledger.longest_gap_s,
                                      time.monotonic() - repaired)
+            self.on_call.check()
             self._check(mark, "the pair")
             self.load.check_retained(mark, "the remote site", self.load.remote, "office", BRIDGED)
             plant.compare_nodes()
@@ -110,6 +123,17 @@ class Soak:
         self.outcomes.append(outcome)
         print(report.progress_line(self.age_s(), len(self.outcomes), count, outcome, node.host,
                                    remark))
+
+    def _settle(self):
+        """Ends the exceptions of the last fault, so that none is blamed on the next one. The
+        subscriber that is offline has replayed messages in its queue too."""
+        self.on_call.replay_if_asked()
+        if self.on_call.has_replayed:
+            self.load.await_delivery()
+            self.load.change_shifts()
+            self.load.await_delivery()
+            self.plant.pause(QUIET_S)
+        self.on_call.check()
 
     def _check(self, mark, place):
         self.chores.check_rights()
@@ -137,8 +161,10 @@ class Soak:
         self._check(mark, "the follower")
 
     def findings(self):
+        self.on_call.note_anomalies()
         return [*self.ledger.violations, *(f"a crash: {line}" for line in self.plant.crashes()),
-                *(line for is_true, line in self.verdicts if not is_true),
+                *(line for is_true, line in self.on_call.verdicts + self.verdicts if not is_true),
+                *self.ledger.holes(self.ledger.arrived),
                 *self.resources.findings(self.expects_trend)]
 
 
@@ -152,13 +178,19 @@ def parse_options():
     parser.add_argument("--only", action="append", metavar="TEXT",
                         help="play only the faults whose name contains TEXT; repeatable")
     parser.add_argument("--witness", action="store_true",
-                        help="give the pair an etcd witness, and add the faults of the witness")
+                        help="give the pair the built-in witness, and add the witness's faults")
+    parser.add_argument("--split", action="store_true",
+                        help="cut both paths between the nodes even without a witness")
+    parser.add_argument("--small-store", action="store_true",
+                        help="shrink the WAL and the caches, so that smaller leaks show")
     parser.add_argument("--packages", type=pathlib.Path, metavar="DIR",
                         help="use the .deb files in DIR instead of building them")
     parser.add_argument("--output", type=pathlib.Path, metavar="DIR",
-                        help="the place for the report and the journals (default: build/soak/SEED)")
+                        help="the place for the report and the journals "
+                             "(default: build/soak/SEED, or build/soak/SEED-witness)")
     options = parser.parse_args()
-    options.kinds = [kind for kind in KINDS + (WITNESS_KINDS if options.witness else ())
+    added = WITNESS_KINDS if options.witness else (SPLIT,) if options.split else ()
+    options.kinds = [kind for kind in KINDS + added
                      if any(text in kind.name for text in options.only or [""])]
     if not options.kinds:
         parser.error("--only matches no fault")
@@ -174,7 +206,8 @@ def find_package(name, directory):
 
 def main():
     options = parse_options()
-    output = options.output or ROOT / f"build/soak/{options.seed}"
+    suffix = "-witness" if options.witness else ""
+    output = options.output or ROOT / f"build/soak/{options.seed}{suffix}"
     sys.stdout.reconfigure(line_buffering=True)
     for number in STOP_SIGNALS:
         signal.signal(number, signal.default_int_handler)
@@ -184,10 +217,11 @@ def main():
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="tandemq-soak-"))
         os.chmod(directory, 0o711)  # apt downloads as another user.
-        plant = Plant(stack, pathlib.Path(directory), Ledger())
+        plant = Plant(stack, pathlib.Path(directory), Ledger(is_strict=options.witness))
         try:
-            plant.build(packages, USERS, options.witness)
-            soak = Soak(plant, options.seed)
+            plant.build(packages, USERS, options.witness,
+                        FAST_SCRUB + (SMALL_STORE if options.small_store else ""))
+            soak = Soak(plant, options.seed, options.small_store)
             soak.run(options.kinds, round(options.minutes * 60 / options.interval),
                      options.interval)
         except Failure as failure:

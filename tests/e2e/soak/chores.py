@@ -63,7 +63,7 @@ class Chores:
         number = next(self._numbers)
         if len(self.guests) == GUESTS_MAX:
             oldest = self.guests.pop(0).name
-            self._delete(node, oldest)
+            self.delete_user(node, oldest)
             self.ledger.forget(oldest)
         guest = Guest(f"guest-{number}", secrets.token_hex(8), ADDRESSES[number % len(ADDRESSES)])
         self.guests.append(guest)
@@ -76,12 +76,12 @@ class Chores:
         name, right = self.guests[-1].name, next(self._rights)
         self.ledger.revoke(name, right)
         if right == LOG_IN:
-            self._delete(node, name)
+            self.delete_user(node, name)
         else:
             self._apply_rules(node)
         self.done["users deleted" if right == LOG_IN else "rights revoked"] += 1
 
-    def _delete(self, node, name):
+    def delete_user(self, node, name):
         def remains():
             node.call("tandemqctl", "passwd", "delete", name, "--force")
             return f'"{name}"' in self.plant.ctl(node, "--json", "passwd", "list")
@@ -98,6 +98,7 @@ class Chores:
                 rules += "" if (name, right) in self.ledger.revoked else f"topic {line}\n"
         if self.rng.random() < 0.5 and node.run("cat", f"{SETTINGS}/acl") == self.rules:
             node.run("tee", f"{SETTINGS}/acl", input=rules)
+            node.run("sync", f"{SETTINGS}/acl")  # As an editor does.
             self.plant.until(lambda: node.call("systemctl", "reload", "tandemq").stderr, "a reload")
         else:
             self.plant.apply_rules(node, rules)

@@ -252,8 +252,9 @@ class Probe(contextlib.AbstractContextManager):
     def subscribe(self, *filters):
         self._request(wire.subscribe([(topic_filter, 1) for topic_filter in filters]), wire.SUBACK)
 
-    def publish(self, topic, payload):
-        self._request(wire.publish(topic, payload, 1), wire.PUBACK)
+    def publish(self, topic, payload, retain=False):
+        """Returns the reason code."""
+        return self._request(wire.publish(topic, payload, 1, retain=retain), wire.PUBACK).reason
 
     def read_until(self, is_complete):
         """Returns the messages so far, as soon as `is_complete` accepts them."""

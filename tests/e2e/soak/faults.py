@@ -4,13 +4,17 @@ import collections
 import contextlib
 import os
 import pathlib
+import secrets
 import time
 
-from soak.clients import Probe
-from soak.plant import SINKS, TLS_PORT
-from support import kafka_remote
+from soak.clients import FAILED, QUOTA_EXCEEDED, Probe
+from soak.plant import RECOVERY_S, SINKS, TLS_PORT, Failure
+from support import broadcasts, kafka_remote, wire
+from support.frozen_disk import Disk
 from support.netns import VIP, address
 from support.pairing import DATA
+from support.plant import Server, in_parallel
+from support.slow_devices import SlowDevices
 
 PRIMARY, STANDBY = "primary", "standby"
 # The processes that a fault may end: none, those of its node, or any.
@@ -23,6 +27,11 @@ FULL_BYTES = 400 << 20  # The free space of a full disk, below the default of st
 # Faults of the standby in the last quarter. A primary doubles its delay in readmitting a standby
 # each time that it drops out, so more of them would fill the quarter with waiting.
 DROPOUTS_MAX = 3
+FLEET = "fleet"  # The user of the broadcast's sessions, and of the slow devices.
+FLEET_SESSIONS = 20_000
+FLEET_SAMPLE = 20  # This many of the sessions connect, and read the broadcast.
+SLOW_DEVICES = 300
+SLOW_HANDSHAKE_S = 2.5
 
 Kind = collections.namedtuple("Kind", "name play role ends keeps_primary", defaults=(False,))
 
@@ -31,22 +40,32 @@ class Faults:
     """Each public method is a fault, and takes the node that has the role of its Kind. It may
     return a remark for the progress line."""
 
-    def __init__(self, plant, load, chores, rng):
+    def __init__(self, plant, load, chores, on_call, rng):
         self.plant, self.network, self.load = plant, plant.network, load
-        self.chores, self.rng = chores, rng
+        self.chores, self.on_call, self.rng = chores, on_call, rng
         self.keeps_primary = False
+        self.blackouts = []  # A wall time during each power cut of both nodes.
+        self.saved_events = []  # The timeline as it was before each of those.
 
     def _last(self, must_serve=True):
         """Lets a fault last. The service must not depend on the repair."""
         ledger = self.plant.ledger
         self.plant.pause(self.rng.uniform(*OUTAGE_S))
+        served_at = ledger.served_at
+
+        def silence():
+            if ledger.served_at != served_at:
+                return None
+            self.on_call.promote_if_asked()
+            return "nothing is acknowledged"
+
         if must_serve:
-            served_at = ledger.served_at
-            self.plant.until(lambda: ledger.served_at == served_at and "nothing is acknowledged",
-                             "the pair to serve before the repair")
+            self.plant.until(silence, "the pair to serve before the repair")
 
     def _await_problem(self, code, since):
-        """Waits until the timeline has the problem, so that its warning will be checked."""
+        """Waits until the timeline has the problem, so that its warning will be checked. Polling
+        the open problems first costs far less."""
+        self.plant.until(lambda: not self.plant.problems(code), f"the problem {code}")
         self.plant.until(lambda: ("problem", code) not in {
             (row["kind"], row["code"]) for row in self.plant.events(since)}, f"the problem {code}")
 
@@ -96,14 +115,43 @@ class Faults:
         self._revoke_meanwhile()
         machine.boot()
 
-    def cut_all_power(self, _):
-        for node in self.plant.nodes:
-            node.pause()  # So that neither node outlives the other.
-        for node in self.plant.nodes:
-            node.power_off()
-        for node in self.rng.sample(self.plant.nodes, 2):
+    def _black_out(self, machines):
+        # The timeline is not synced, so both nodes can lose the entries of the previous fault.
+        self.saved_events += self.plant.events(0)
+        for step in (Server.pause, Server.halt):  # So that no machine outlives another.
+            for machine in machines:
+                step(machine)
+        in_parallel(Server.power_off, machines)
+        self.blackouts.append(time.time())
+
+    def _cut_power_together(self, machines):
+        self._black_out(machines)
+        for machine in self.rng.sample(machines, len(machines)):
             self.plant.pause(self.rng.uniform(0, 5))
-            node.boot()
+            machine.boot()
+
+    def cut_power_of_both(self, _):
+        self._cut_power_together(self.plant.nodes)
+
+    def cut_power_of_all_three(self, _):
+        self._cut_power_together([*self.plant.nodes, self.plant.witness])
+
+    def boot_alone(self, _):
+        """Without a witness, the node waits for the person on call."""
+        first, second = self.rng.sample(self.plant.nodes, 2)
+        self._black_out(self.plant.nodes)
+        first.boot()
+        self._last()
+        self._revoke_meanwhile()
+        second.boot()
+        return f"{first.host} booted first"
+
+    def boot_before_network(self, _):
+        self._black_out(self.plant.nodes)
+        in_parallel(Server.boot_without_network, self.plant.nodes)
+        self._last(must_serve=False)
+        for node in self.rng.sample(self.plant.nodes, 2):
+            node.connect()
 
     def cut_power_of_follower(self, _):
         self.cut_power(self.plant.follower)
@@ -131,8 +179,8 @@ class Faults:
     def isolate_follower(self, _):
         self._unplug(self.plant.follower)
 
-    def _cut(self, node, other, direction="both", network="clients", percent=100):
-        self.network.cut(node.host, other, direction, network, percent)
+    def _cut(self, node, other, direction="both", percent=100):
+        self.network.cut(node.host, other, direction, "clients", percent)
         self._last()
         self.network.heal()
 
@@ -141,21 +189,27 @@ class Faults:
         self._cut(node, self.plant.peer_of(node).host, direction)
         return f"direction: {direction}"
 
+    def split(self, node):
+        """Cuts both paths. Without a witness, this leaves two primaries."""
+        peer = self.plant.peer_of(node).host
+        self.network.cut(node.host, peer, network="replication")
+        self._cut(node, peer)
+
     def lose_packets(self, node):
         self._cut(node, self.plant.peer_of(node).host, percent=20)
 
     def cut_from_witness(self, node):
-        self._cut(node, "witness", network="witness")
+        self._cut(node, "witness")
 
     # --- other servers
 
     def stop_witness(self, node):
         """In half of the cases the primary dies too, and the pair has to wait for the witness."""
-        self.plant.etcd.kill()
+        self.plant.witness.power_off()
         if is_double := self.rng.random() < 0.5:
             self.kill(node)
         self._last(must_serve=False)
-        self.plant.etcd.start()
+        self.plant.witness.boot()
         return "the primary was killed too" if is_double else None
 
     def _block(self, port):
@@ -201,19 +255,124 @@ class Faults:
         plant.ctl(node, "sessions", "delete", name, "--force")
         plant.ctl(node, "config", "set", "limits.max_queued_messages", str(before))
 
+    # --- crowds
+
+    @contextlib.contextmanager
+    def _fleet(self, node):
+        """Yields the login of a new user. Deleting the user afterwards ends all its sessions."""
+        login = FLEET, secrets.token_hex(8)
+        self.plant.ctl(node, "passwd", "set", FLEET, input=login[1])
+        yield login
+        self.chores.delete_user(self.plant.primary(), FLEET)
+
+    def broadcast(self, node):
+        """The primary is killed as soon as it has acknowledged a message for many sessions."""
+        plant, site, token = self.plant, self.load.pair, secrets.token_bytes(8)
+        names = [f"{FLEET}-{number}" for number in range(FLEET_SESSIONS)]
+        broadcasts.write_sessions(plant.directory / "fleet.jsonl", names, FLEET, qos=1)
+        node.copy(plant.directory / "fleet.jsonl", "/root/fleet.jsonl")
+
+        def publish():
+            with Probe(site) as probe:
+                assert probe.log_in(*login), f"{FLEET} cannot log in"
+                assert probe.publish(broadcasts.TOPIC, token) < FAILED, "the broadcast was refused"
+
+        def receive(name):
+            with Probe(site) as probe:
+                assert probe.log_in(*login, session=name), f"{name} cannot log in"
+                probe.read_until(lambda messages: token in [one.payload for one in messages])
+
+        with self._fleet(node) as login:
+            plant.ctl(node, "import", "/root/fleet.jsonl", "--replace")
+            plant.await_whole()
+            self.load.conclusively(publish, "the broadcast")
+            self.kill(plant.primary())
+            self._last()
+            plant.await_whole()
+            if (queued := plant.primary().status()["queued"]) < len(names):
+                raise Failure(f"only {queued} messages are queued for {len(names)} sessions")
+            for name in (names[0], *self.rng.sample(names[1:-1], FLEET_SAMPLE - 2), names[-1]):
+                self.load.conclusively(lambda name=name: receive(name), f"the broadcast at {name}")
+        return f"to {len(names):,} sessions"
+
+    def connect_slow_devices(self, node):
+        """The first chore has given the pair a certificate of the company."""
+        with (self._fleet(node) as login,
+              SlowDevices(self.plant.company, SLOW_HANDSHAKE_S, VIP, login) as devices):
+            if (count := devices.connect(TLS_PORT, SLOW_DEVICES, RECOVERY_S)) < SLOW_DEVICES:
+                raise Failure(f"only {count} of {SLOW_DEVICES} slow devices have connected")
+        return f"{count} devices needed {devices.attempts} attempts"
+
     # --- disks
 
-    def fill_disk(self, node):
-        """Another program fills the disk within about a minute."""
-        disk, began = self.plant.disks[node.host], time.time()
-        self.load.pair.may_refuse = node is self.plant.primary()
-        for _ in range((disk.free_bytes() - FULL_BYTES) // FILL_BYTES_PER_S):
-            disk.occupy(FILL_BYTES_PER_S)
+    def _fill(self, *nodes):
+        """Another program fills the disks within about a minute. Call this again while waiting
+        for the effect, because a broker that lacks space deletes old parts of its WAL."""
+        while disks := [node.disk for node in nodes
+                        if node.disk.free_bytes() >= FULL_BYTES + FILL_BYTES_PER_S]:
+            for disk in disks:
+                disk.occupy(FILL_BYTES_PER_S)
             self.plant.pause(1)
+
+    def fill_disk(self, node):
+        self.load.pair.may_refuse = node is self.plant.primary()
+        began = time.time()
+        self.plant.until(lambda: self._fill(node) or not self.plant.problems("disk_full"),
+                         "the disk to be low")
         self._await_problem("disk_full", began)
         self._last()
-        disk.make_room()
+        node.disk.make_room()
         self.load.pair.may_refuse = False
+
+    def _refuses(self):
+        site = self.load.pair
+        with Probe(site) as probe:
+            assert probe.log_in("auditor", site.passwords["auditor"]), "auditor cannot log in"
+            return probe.publish("gate/disk", b"space?", retain=True) == QUOTA_EXCEEDED
+
+    def fill_both_disks(self, _):
+        """The MQTT 3 devices have to wait. The MQTT 5 devices stay away, because one that had a
+        message refused and the next one accepted would itself change their order."""
+        plant, load = self.plant, self.load
+        absent = [one for one in load.publishers
+                  if one.site is load.pair and one.version == wire.V5]
+
+        def accepts():
+            self._fill(*plant.nodes)
+            return not self._refuses()
+
+        for device in absent:
+            device.is_wanted = False
+        load.conclusively(accepts, "messages to be refused")
+        self._last(must_serve=False)
+        for node in plant.nodes:
+            node.disk.make_room()
+        plant.await_whole()
+        load.conclusively(self._refuses, "messages to be accepted again")
+        for device in absent:
+            device.is_wanted = True
+
+    def revert_disk(self, node):
+        """The snapshot is taken during a power cut. The node then gets its role back, and stores
+        further messages and a revocation, which only its peer has after the revert."""
+        plant, was_primary = self.plant, node.is_primary()
+        node.power_off()
+        with contextlib.ExitStack() as on_failure:
+            snapshot = on_failure.enter_context(contextlib.closing(Disk(original=node.disk)))
+            self._last()
+            node.boot()
+            plant.await_whole()
+            if node.is_primary() != was_primary:
+                self.switch_over(None)
+            self._last()
+            self._revoke_meanwhile()
+            plant.await_whole()
+            node.power_off()
+            on_failure.pop_all()
+        node.disk.close()
+        node.disk = snapshot
+        self._last()
+        node.boot()
 
     def _damage(self, node, pattern):
         """Inverts bytes in the middle of the newest matching file that has enough of them. Waits
@@ -253,6 +412,7 @@ class Faults:
         return self._damage(node, "records-*")
 
     def damage_table(self, node):
+        self.chores.back_up(node)  # This flushes the tables, which may have no file yet.
         return self._damage(node, "*.sst")
 
     # --- versions
@@ -284,7 +444,9 @@ KINDS = (
     Kind("sinks killed", Faults.kill_sinks, PRIMARY, NODE),
     Kind("primary loses power", Faults.cut_power, PRIMARY, NODE),
     Kind("standby loses power", Faults.cut_power, STANDBY, NODE, keeps_primary=True),
-    Kind("both lose power", Faults.cut_all_power, PRIMARY, ANY),
+    Kind("both lose power", Faults.cut_power_of_both, PRIMARY, ANY),
+    Kind("one node boots alone", Faults.boot_alone, PRIMARY, ANY),
+    Kind("network comes late", Faults.boot_before_network, PRIMARY, ANY),
     Kind("follower loses power", Faults.cut_power_of_follower, PRIMARY, ANY),
     Kind("primary's machine paused", Faults.pause_machine, PRIMARY, NODE),
     Kind("primary's cable pulled", Faults.pull_cable, PRIMARY, NONE),
@@ -296,8 +458,13 @@ KINDS = (
     Kind("Kafka unreachable", Faults.block_kafka, PRIMARY, NONE, keeps_primary=True),
     Kind("PostgreSQL killed", Faults.kill_postgres, PRIMARY, NONE, keeps_primary=True),
     Kind("queue fills", Faults.fill_queue, PRIMARY, ANY),  # ANY: not while memory is sampled.
+    Kind("broadcast", Faults.broadcast, PRIMARY, ANY),
+    Kind("slow TLS devices", Faults.connect_slow_devices, PRIMARY, ANY),
     Kind("primary's disk fills", Faults.fill_disk, PRIMARY, NONE),
     Kind("standby's disk fills", Faults.fill_disk, STANDBY, NONE),
+    Kind("both disks fill", Faults.fill_both_disks, PRIMARY, NONE),
+    Kind("primary's disk reverted", Faults.revert_disk, PRIMARY, NODE),
+    Kind("standby's disk reverted", Faults.revert_disk, STANDBY, NODE),
     Kind("primary's WAL damaged", Faults.damage_wal, PRIMARY, NODE),
     Kind("standby's WAL damaged", Faults.damage_wal, STANDBY, NODE, keeps_primary=True),
     Kind("primary's table damaged", Faults.damage_table, PRIMARY, NODE),
@@ -305,7 +472,10 @@ KINDS = (
     Kind("version changed", Faults.change_version, PRIMARY, ANY),
     Kind("version changed", Faults.change_version, PRIMARY, ANY),  # Up, and back.
 )
+SPLIT = Kind("both paths cut", Faults.split, PRIMARY, ANY)
 WITNESS_KINDS = (
+    SPLIT,
+    Kind("all three lose power", Faults.cut_power_of_all_three, PRIMARY, ANY),
     Kind("primary cut from witness", Faults.cut_from_witness, PRIMARY, NONE),
     Kind("witness down", Faults.stop_witness, PRIMARY, NODE),
 )
@@ -313,7 +483,8 @@ WITNESS_KINDS = (
 
 def schedule(kinds, count, rng):
     """Returns the first half, the third quarter and the last quarter of a run of `count` faults,
-    each in shuffled rounds. The first half has every kind at least once."""
+    each in shuffled rounds. The first half has every kind at least once, if necessary at the
+    expense of the third quarter."""
     def rounds(choice, length):
         drawn = []
         while choice and len(drawn) < length:
@@ -321,7 +492,7 @@ def schedule(kinds, count, rng):
         return drawn[:length]
 
     first = rounds(kinds, max(count // 2, len(kinds)))
-    quarter = max(count - len(first), 0) // 2
+    quarter = min(max(count - len(first), 0), count // 4)
     calm = [kind for kind in kinds if kind.keeps_primary]
     last = rounds([kind for kind in calm if kind.role == STANDBY], min(quarter, DROPOUTS_MAX))
     last += rounds([kind for kind in calm if kind.role != STANDBY], quarter - len(last))

@@ -1,12 +1,15 @@
 """Judges what clients have seen. It uses no code and no statistics of the broker.
 
 Each topic has one publisher, which numbers its messages from 1 and sends each one until it is
-acknowledged. So one number for each topic and destination is enough, however long the run is.
+acknowledged. So one number for each topic and destination is enough, however long the run is,
+together with the numbers that a destination has skipped.
 """
 
 import collections
 import dataclasses
 import time
+
+LATE, DOUBLED = "messages arrive late", "duplicates of QoS 2"
 
 
 @dataclasses.dataclass
@@ -31,7 +34,12 @@ class Ledger:
     """Declare the streams first, then the destinations. Afterwards each stream and each destination
     may be updated by a thread of its own."""
 
-    def __init__(self):
+    def __init__(self, is_strict=True):
+        """Unless `is_strict`, a late or doubled message is an anomaly, which the caller must judge,
+        instead of a violation. A skipped message then counts as missing until it arrives."""
+        self.is_strict = is_strict
+        self.anomalies = collections.deque()  # Pairs of LATE or DOUBLED and a description.
+        self.skipped = set()  # Triples of a destination, a topic and a number.
         self.streams = {}  # By topic.
         self.arrived = {}  # The highest number, by destination and topic.
         self.repeats = collections.Counter()  # Duplicates of QoS 1 messages, by destination.
@@ -68,10 +76,18 @@ class Ledger:
         if highest is None or number > self.streams[topic].sent:
             self.violations.append(f"unexpected: {what}")
             return
-        if number > highest + 1:
+        is_doubled = number <= highest and self.streams[topic].qos == 2
+        if number > highest + 1 and self.is_strict:
             self.violations.append(f"lost or out of order: {what} follows message {highest}")
-        elif number <= highest and self.streams[topic].qos == 2:
+        elif number > highest + 1:
+            self.skipped.update([(destination, topic, one) for one in range(highest + 1, number)])
+        elif (destination, topic, number) in self.skipped:
+            self.anomalies.append((LATE, what))
+            self.skipped.remove((destination, topic, number))
+        elif is_doubled and self.is_strict:
             self.violations.append(f"duplicate of QoS 2: {what}, after message {highest}")
+        elif is_doubled:
+            self.anomalies.append((DOUBLED, what))
         elif number <= highest:
             self.repeats[destination] += 1
         self.arrived[destination][topic] = max(highest, number)
@@ -84,9 +100,15 @@ class Ledger:
         """Describes the messages up to `mark` that are not yet acknowledged or delivered."""
         waiting = [f"message {number} of {topic} is not acknowledged"
                    for topic, number in mark.items() if self.streams[topic].acknowledged < number]
-        return waiting + [f"{name} has {highest} of {mark[topic]} messages of {topic}"
-                          for name in destinations
-                          for topic, highest in self.arrived[name].items() if highest < mark[topic]]
+        behind = [f"{name} has {highest} of {mark[topic]} messages of {topic}"
+                  for name in destinations
+                  for topic, highest in self.arrived[name].items() if highest < mark[topic]]
+        return waiting + behind + self.holes(destinations)
+
+    def holes(self, destinations):
+        """Describes the messages that were skipped, and have not arrived since."""
+        return [f"lost: message {number} of {topic} at {name}"
+                for name, topic, number in sorted(self.skipped.copy()) if name in destinations]
 
     def verify_retained(self, place, mark, found, *prefixes):
         """`found` has the retained numbers by topic, read after all of `mark` had arrived."""

@@ -148,9 +148,12 @@ class Load:
         """Waits until all messages so far have reached every destination that is online. Returns
         the ledger's mark for them."""
         mark = self.ledger.mark()
-        destinations = [name for name in self.ledger.arrived if name != self.shifts[1].name]
-        self.plant.until(lambda: self.ledger.missing(mark, destinations), "all messages to arrive")
+        self.plant.until(lambda: self.missing(mark), "all messages to arrive")
         return mark
+
+    def missing(self, mark):
+        return self.ledger.missing(
+            mark, [name for name in self.ledger.arrived if name != self.shifts[1].name])
 
     def check_retained(self, mark, place, site, user, prefixes):
         wanted = {topic for topic, stream in self.ledger.streams.items()

@@ -1,22 +1,22 @@
 """The machines and servers of the plant, set up with the commands of an administrator."""
 
-import concurrent.futures
 import contextlib
 import json
 import shutil
 import ssl
+import subprocess
 import time
 
 from soak.rebuild import version_of, with_higher_version
 from support import postgres
 from support.certificates import Authority
-from support.etcd import Etcd
 from support.frozen_disk import Disk
 from support.kafka_remote import RemoteKafka
 from support.machine import Machine
-from support.netns import VIP, Network, address
+from support.netns import CLIENTS, Network, address
 from support.packages import fetched
 from support.pairing import SETTINGS, pair_up
+from support.plant import OWN_BOOT_ID, Server, in_parallel
 
 SINKS = ("tandemq-sink-postgresql", "tandemq-kafka")  # Packages and units.
 PACKAGES = ("tandemq", *SINKS)
@@ -29,11 +29,13 @@ RECOVERY_S = 360
 POLL_S = 0.5
 ATTEMPTS = 5
 DISK_BYTES = 4 << 30  # The size of each node's disk.
+WITNESS_NUMBER = 5  # The last number of the witness's address in the clients' network.
 
-# The WAL and the buffers in memory reach their full size within minutes, and the scrub reads the
-# store within seconds.
-STORE = """store.log_keep_bytes = 2M
-store.scrub_bytes_per_day = 150G
+# The only default that the plant changes for good. At 10G a day, each damaged file would hold up
+# the run for up to half an hour.
+FAST_SCRUB = "store.scrub_bytes_per_day = 150G\n"
+# With --small-store, the WAL and the buffers in memory reach their full size within minutes.
+SMALL_STORE = """store.log_keep_bytes = 2M
 replication.log_keep_bytes = 16M
 memory.message_cache_bytes = 1M
 memory.max_bytes = 192M
@@ -65,6 +67,10 @@ user sink
 topic read hall/#
 topic write orders/#
 
+user fleet
+topic readwrite fleet/#
+topic write status/#
+
 user auditor
 topic read hall/#
 topic read recipes/#
@@ -84,8 +90,8 @@ class Plant:
     def __init__(self, stack, directory, ledger):
         self.stack, self.directory, self.ledger = stack, directory, ledger
         self.machines, self.nodes = [], []
-        self.disks = {}  # The disks of the two nodes, by host.
-        self.network = self.follower = self.remote = self.etcd = self.postgres = self.kafka = None
+        self.network = self.follower = self.remote = self.witness = None
+        self.postgres = self.kafka = None
         self.company = Authority(directory / "company")
         self.trust = ssl.create_default_context(cafile=self.company.pem)
         self.passwords, self.remote_passwords = {}, {}
@@ -93,20 +99,18 @@ class Plant:
 
     # --- setup
 
-    def build(self, packages, users, has_witness):
+    def build(self, packages, users, has_witness, settings):
+        """`settings` are lines for 90-local.conf on each broker."""
+        # A machine joins through the clients' network, where other tests have no witness.
+        CLIENTS["witness"] = WITNESS_NUMBER
         self.network = Network()
         self.stack.callback(self.network.close)
-        for host in "ab":
-            self.disks[host] = self.stack.enter_context(
-                contextlib.closing(Disk(DISK_BYTES, lifetime_s=0)))
-        for host in ("a", "b", "far", "client"):
-            disk = self.disks.get(host)
-            self.machines.append(Machine(self.network, host, parent=disk and disk.path))
-            self.stack.callback(self.machines[-1].close)
-        *self.nodes, self.follower, self.remote = self.machines
-        self._install(packages)
+        self.nodes = [self._add_server(host) for host in "ab"]
+        self.follower = self._add(Machine(self.network, "far"))
+        self.remote = self._add(Machine(self.network, "client"))
+        self.witness = self._add_server("witness") if has_witness else None
+        self._install(packages, settings)
         self.stack.enter_context(self.network.inside("client"))
-        self.etcd = Etcd(self.network) if has_witness else None
         self.postgres = postgres.Postgres(address=OFFICE)
         self.stack.callback(self.postgres.remove)
         self.kafka = self.stack.enter_context(
@@ -115,9 +119,21 @@ class Plant:
         self._connect_remote_site()
         self._start_sinks()
         self.until(self._lacking_subscriptions, "the sinks and the bridge to subscribe")
+        for node in self.nodes:
+            node.run("sync", "--file-system", SETTINGS)  # Unlike an editor, write() does not sync.
         self.await_whole()
 
-    def _install(self, packages):
+    def _add(self, machine):
+        self.machines.append(self.stack.enter_context(contextlib.closing(machine)))
+        return machine
+
+    def _add_server(self, host):
+        """Adds a machine that loses its unsynced writes and its boot id in a power cut."""
+        server = self._add(Server(self.network, host, Disk(DISK_BYTES, lifetime_s=0)))
+        server.write("/etc/systemd/system/tandemq.service.d/boot-id.conf", OWN_BOOT_ID)
+        return server
+
+    def _install(self, packages, settings):
         debs = fetched(self.nodes[0], self.directory / "debs", "librdkafka1", "libpq5")
         for package in packages:
             for one in (package, with_higher_version(package, self.directory)):
@@ -129,20 +145,26 @@ class Plant:
             machine.copy(debs, "/srv/debs")
             self.install(machine, self.versions[0],
                          libraries="/srv/debs/*.deb" if machine in self.nodes else "")
-            machine.write(f"{SETTINGS}/conf.d/90-local.conf", STORE)
-            machine.write(f"{SETTINGS}/company.crt", self.company.pem.read_text())
+            if machine is not self.witness:
+                machine.write(f"{SETTINGS}/conf.d/90-local.conf", settings)
+                machine.write(f"{SETTINGS}/company.crt", self.company.pem.read_text())
 
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            list(pool.map(prepare, self.machines))
+        in_parallel(prepare, self.machines)
 
     def install(self, machine, version, libraries=""):
         files = " ".join(f"/srv/debs/{version}/{name}_*.deb" for name in self.units_of(machine))
         machine.run("sh", "-c", f"apt-get install --yes --allow-downgrades {files} {libraries}")
+        if isinstance(machine, Server):
+            machine.run("sync", "--file-system", SETTINGS)  # This dpkg does not sync.
 
     def _make_pair(self, users):
         a, b = self.nodes
-        witness = [f"--witness={self.etcd.url}"] if self.etcd else []
-        pair_up(a, b, invitation=("create", f"{VIP}/24", *witness))
+        created, _ = pair_up(a, b)
+        if self.primary().status()["replication"]["mode"] != "flushed":
+            raise Failure(f"this disk is too slow or too busy to survive power cuts: {created}")
+        if self.witness:
+            self.witness.run("systemctl", "start", "tandemq")
+            pair_up(b, self.witness, invitation=("add", "witness"))
         self.trust.load_verify_locations(cadata=a.run("cat", f"{SETTINGS}/pair/ca.crt"))
         self.passwords = self._generate(a, "sink", "auditor", *users)
         self.apply_rules(a, RULES)
@@ -219,6 +241,16 @@ class Plant:
         rows = self.ctl(self.primary(), "--json", "events", "--limit=100000",
                         "--kind=role,outage,problem,alert").splitlines()
         return [row for row in map(json.loads, rows) if row["at"] >= since * 1000]
+
+    def problems(self, kind):
+        """Returns the open problems of one kind that either node reports."""
+        return [row for node in self.nodes for row in node.problems() if row["kind"] == kind]
+
+    def trim_disks(self):
+        """A power cut copies the image of a disk, which would otherwise keep all deleted files.
+        Without support for trimming, the copy only takes longer."""
+        for node in self.nodes:
+            subprocess.run(["fstrim", node.disk.path], check=False)
 
     def peer_of(self, node):
         return self.nodes[1 - self.nodes.index(node)]
@@ -300,9 +332,8 @@ class Plant:
         directory.mkdir(parents=True, exist_ok=True)
         for machine in self.machines:
             (directory / f"{machine.host}.journal").write_text(machine.journal())
-        for name, server in (("etcd", self.etcd), ("postgresql", self.postgres)):
-            if server:
-                shutil.copy(server.log, directory / f"{name}.log")
+        if self.postgres:
+            shutil.copy(self.postgres.log, directory / "postgresql.log")
         for machine in self.machines:
             (directory / f"{machine.host}.json").write_text(json.dumps(
                 {name: machine.ask(name) for name in ("status", "problems")}, indent=1))

@@ -6,6 +6,10 @@ import statistics
 from soak.resources import Usage
 
 Outcome = collections.namedtuple("Outcome", "kind gap_s recovery_s")
+PASSED = """PASSED: nothing acknowledged was lost, no QoS 2 message was duplicated, no revoked right
+returned, and no operator was needed."""
+PASSED_WITH_EXCEPTIONS = """PASSED: nothing acknowledged was lost, and no revoked right returned.
+README.md names each exception, and each had an alert."""
 
 
 def clock(seconds):
@@ -52,11 +56,13 @@ def _resources(resources):
 
 def page(soak, failures):
     chores = ", ".join(f"{count} {name}" for name, count in sorted(soak.chores.done.items()))
+    exceptions = [f"  {line}" for _, line in soak.on_call.verdicts]
+    witness = "with the built-in witness" if soak.plant.witness else "without a witness"
     parts = ([f"{len(soak.outcomes)} faults in {clock(soak.age_s()).strip()} minutes, "
-              f"seed {soak.seed}", f"Meanwhile: {chores}"],
+              f"{witness}, seed {soak.seed}", f"Meanwhile: {chores}"],
              _faults(soak.outcomes), _messages(soak.ledger), _resources(soak.resources),
              ["The timeline:", *(f"  {line}" for _, line in soak.verdicts)],
-             [f"FAILED: {text}" for text in failures[:20]] or [
-                 "PASSED: nothing acknowledged was lost, no QoS 2 message was duplicated, no "
-                 "revoked right returned,\nand no operator was needed."])
+             ["Exceptions:", *exceptions] if exceptions else ["There were no exceptions."],
+             [f"FAILED: {text}" for text in failures[:20]]
+             or [PASSED_WITH_EXCEPTIONS if exceptions else PASSED])
     return "\n\n".join("\n".join(lines) for lines in parts)

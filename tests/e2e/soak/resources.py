@@ -14,18 +14,22 @@ Usage = collections.namedtuple("Usage", "memory files tables threads disk")  # S
 # Connections come and go, and the size of the WAL varies by two segments. Each flush adds a table
 # file for each column family, and RocksDB compacts them after the fourth.
 ALLOWANCE = Usage(memory=8, files=6, tables=40, threads=2, disk=10)
+# With the default sizes, a broker is still filling its write buffers and its WAL after an hour, and
+# the WAL can exceed its retention by three segments of 64 MB.
+FILLING_ALLOWANCE = ALLOWANCE._replace(memory=64, disk=ALLOWANCE.disk + 3 * 64)
 SAMPLES_MIN = 3  # For each of the two medians.
 WARM_UP_S = 300  # A broker that is new in its role is still filling its buffers.
 LASTING_ROLES = ("primary", "follower")  # The schedule lets them run long enough to be judged.
 MB = 1 << 20
 
 
-class Trend(collections.namedtuple("Trend", "name early late")):
+class Trend(collections.namedtuple("Trend", "name early late allowance")):
     """The median Usage of the earlier and of the later half of the samples."""
 
     def grown(self):
         return [field for field, early, late, allowance
-                in zip(Usage._fields, self.early, self.late, ALLOWANCE) if late > early + allowance]
+                in zip(Usage._fields, self.early, self.late, self.allowance)
+                if late > early + allowance]
 
 
 def _median(samples):
@@ -54,7 +58,8 @@ def _usage(machine, unit, process):
 class Resources:
     """Holds the samples of the second half. A primary is compared only with itself as a primary."""
 
-    def __init__(self):
+    def __init__(self, has_small_store=True):
+        self.broker_allowance = ALLOWANCE if has_small_store else FILLING_ALLOWANCE
         self.samples = collections.defaultdict(list)  # By machine, unit and role.
         self.table = ["\t".join(("seconds", "process", "judged", *Usage._fields))]
 
@@ -88,6 +93,7 @@ class Resources:
 
     def trends(self):
         return [Trend(name, _median(samples[:len(samples) // 2]),
-                      _median(samples[len(samples) // 2:]))
+                      _median(samples[len(samples) // 2:]),
+                      self.broker_allowance if ": tandemq," in name else ALLOWANCE)
                 for name, samples in sorted(self.samples.items())
                 if len(samples) >= 2 * SAMPLES_MIN]

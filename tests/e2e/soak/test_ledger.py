@@ -1,16 +1,18 @@
 """The soak passes only if its judges find nothing, so they must be able to find something."""
 
+import itertools
+
 import pytest
 
-from soak.ledger import Ledger
+from soak.ledger import DOUBLED, LATE, Ledger
 from soak.resources import Resources, Usage
 
 pytestmark = pytest.mark.once
 
 
-def ledger_after(qos, *arrivals):
+def ledger_after(qos, *arrivals, is_strict=True):
     """Three messages are acknowledged, and `arrivals` reach the subscriber."""
-    ledger = Ledger()
+    ledger = Ledger(is_strict)
     ledger.add_stream("hall/1", qos, is_retained=True)
     ledger.add_destination("scada", "hall/")
     for _ in range(3):
@@ -35,6 +37,15 @@ def test_each_arrival_is_judged(qos, arrivals, kinds):
     ledger = ledger_after(qos, *arrivals)
     assert kinds_of(ledger) == kinds
     assert not ledger.missing(ledger.mark(), ["scada"])
+
+
+def test_without_a_witness_no_lost_late_or_doubled_message_goes_unnoticed():
+    for arrivals in itertools.product((1, 2, 3), repeat=4):
+        ledger = ledger_after(2, *arrivals, is_strict=False)
+        firsts, kinds = list(dict.fromkeys(arrivals)), [kind for kind, _ in ledger.anomalies]
+        assert bool(ledger.missing(ledger.mark(), ["scada"])) == (len(firsts) < 3)
+        assert kinds.count(DOUBLED) == len(arrivals) - len(firsts)
+        assert (LATE in kinds) == (firsts != sorted(firsts))
 
 
 def test_the_loss_of_the_last_message_is_found():

@@ -1,7 +1,8 @@
-"""The soak test notices a false or missing report, and a missing warning."""
+"""The soak test notices a false report, a missing warning, and a forbidden exception."""
 
 import pytest
 
+from soak.on_call import RULES, objection
 from soak.truth import verify_outages, verify_warnings
 
 pytestmark = pytest.mark.once
@@ -13,6 +14,23 @@ pytestmark = pytest.mark.once
 def test_an_outage_must_match_the_gap_of_a_client(reported_ms, gaps, verdicts):
     events = [{"at": 100_000, "downtime_ms": reported_ms, "code": "crash"}]
     assert [is_true for is_true, _ in verify_outages(events, gaps)] == verdicts
+
+
+@pytest.mark.parametrize("start, blackouts, is_true", [
+    (95, [103], True), (95, [], False), (102, [103], False), (50, [103], False)])
+def test_only_a_power_cut_excuses_an_outage_that_is_reported_too_long(start, blackouts, is_true):
+    events = [{"at": start * 1000, "downtime_ms": (110 - start) * 1000, "code": "reboot",
+               "accuracy": "at most"}]
+    assert verify_outages(events, [(100, 110)], blackouts)[0][0] == is_true
+
+
+@pytest.mark.parametrize("kind", RULES)
+def test_an_exception_needs_the_readme_an_alert_and_no_witness(kind):
+    words, alert = RULES[kind]
+    assert not objection(kind, False, words, {alert})
+    assert objection(kind, True, words, {alert})
+    assert objection(kind, False, "", {alert})
+    assert objection(kind, False, words, {"disk_full"})
 
 
 @pytest.mark.parametrize("at, subject, is_warned",

@@ -6,18 +6,26 @@ import time
 from soak.stopwatch import PROBE_S
 
 UNREPORTED_MAX_S = 2  # A longer gap must be in the timeline.
+# After a power cut, the outage counts from the last sign of life that had reached the disk, and the
+# timeline says "at most". DiskGuard syncs that sign every 5 s, or later on a busy disk.
+UNSYNCED_S = 10
 WARNINGS = {"queue_full": "queue_near_limit", "disk_full": "disk_filling"}
 
 
-def verify_outages(events, gaps):
-    """Returns whether the report is true, and a line, for each outage and each unreported gap."""
+def verify_outages(events, gaps, blackouts=()):
+    """Returns whether the report is true, and a line, for each outage and each unreported gap.
+    `blackouts` are times at which both nodes were without power."""
     verdicts, unreported = [], set(gaps)
     for row in (row for row in events if "downtime_ms" in row):
         start, reported = row["at"] / 1000, row["downtime_ms"] / 1000
         near = {gap for gap in gaps if gap[0] <= start + reported + PROBE_S and gap[1] >= start}
         unreported -= near
         measured = max((end - begin for begin, end in near), default=0)
-        verdicts.append((abs(reported - measured) <= max(0.1 * measured, 0.2),
+        tolerance = max(0.1 * measured, 0.2)
+        is_bound = row.get("accuracy") == "at most" and any(
+            start - tolerance <= at <= start + reported for at in blackouts)
+        excess_max = tolerance + (UNSYNCED_S if is_bound else 0)
+        verdicts.append((-tolerance <= reported - measured <= excess_max,
                          f"outage at {_clock(start)} ({row['code']}): {reported:.2f} s reported, "
                          f"{measured:.2f} s measured"))
     return verdicts + [(False, f"outage at {_clock(begin)}: {end - begin:.2f} s, not reported")
