@@ -139,6 +139,8 @@ void Node::close_listeners() {
 // A node that cannot open its listeners begins no term, so that the other one can lead.
 Result<void> Node::lead() {
   watch_service();
+  if (pair_ && !pair_->links().receiver().apply_deferred())
+    return failure("its state in memory does not match its log");
   const auto first = config_service_.prepare_lead().map([this](ConfigService::FirstChanges edits) {
     return config_service_.with_rollback(std::move(edits));
   });

@@ -11,6 +11,10 @@ namespace {
 
 // A pause lasts replication.timeout_ms divided by this.
 constexpr std::uint32_t kAckPauseDivisor = 8;
+// A stream of records is steady after kSteadyTime without a gap of more than kSteadyGapMax.
+constexpr Milliseconds kSteadyTime = 1s;
+constexpr Milliseconds kSteadyGapMax = 50ms;
+constexpr std::size_t kDeferredBytesMax = 32U << 10U;  // A batch takes less than a time slice.
 
 }  // namespace
 
@@ -45,6 +49,7 @@ Hello Standby::connected(Hello hello, Instant now) {
 }
 
 void Standby::disconnected() {
+  if (!replay_.apply_deferred()) wants_snapshot_ = true;
   if (replay_.is_applying() && !replay_.resume()) wants_snapshot_ = true;
   // In async mode, clients may have been promised the records that are still waiting.
   for (Frame& frame : std::exchange(waiting_, {})) {
@@ -84,9 +89,9 @@ void Standby::continue_pages() {
 }
 
 void Standby::dispatch(Frame&& frame) {
-  if (auto* records = std::get_if<Records>(&frame)) {
-    on(std::move(*records));
-  } else if (const auto* ping = std::get_if<Ping>(&frame)) {
+  if (auto* records = std::get_if<Records>(&frame)) return on(std::move(*records));
+  if (!apply_deferred()) return;
+  if (const auto* ping = std::get_if<Ping>(&frame)) {
     on(*ping);
   } else if (auto* welcome = std::get_if<Welcome>(&frame)) {
     on(std::move(*welcome));
@@ -168,7 +173,25 @@ void Standby::on(const Refused& refused) {
 void Standby::on(Records&& records) {
   if (phase_ != Phase::following) return hang_up("records without a welcome");
   primary_end_.lsn = std::max(primary_end_.lsn, records.committed);
-  note_applied(replay_.receive(std::move(records), slice_is_over_));
+  if (now_ - std::exchange(last_records_at_, now_) > kSteadyGapMax) steady_since_ = now_;
+  if (may_defer(records)) {
+    note_applied(replay_.defer(std::move(records)));
+  } else if (apply_deferred()) {
+    note_applied(replay_.receive(std::move(records), slice_is_over_));
+  }
+}
+
+bool Standby::may_defer(const Records& records) const {
+  if (!in_sync_ || now_ - steady_since_ < kSteadyTime) return false;
+  std::size_t bytes = replay_.deferred_bytes();
+  for (const SharedBytes& record : records.records) bytes += record.size();
+  return bytes <= kDeferredBytesMax;
+}
+
+bool Standby::apply_deferred() {
+  const Result<void> applied = replay_.apply_deferred();
+  if (!applied) report_mismatch(applied.error().text);
+  return applied.has_value();
 }
 
 void Standby::note_applied(const Result<void>& applied) {
@@ -295,7 +318,8 @@ std::vector<Record> Standby::take_records() {
 
 std::optional<TableChanges> Standby::take_tables() {
   // The State is at the end of the log, so a round must wait until that is committed.
-  if (!wants_snapshot_ && !replay_.is_applying() && materialiser_.due(replay_.end().lsn, now_))
+  if (!wants_snapshot_ && !replay_.is_applying() && materialiser_.due(replay_.end().lsn, now_) &&
+      apply_deferred())
     materialiser_.collect(replay_.end(), now_, slice_is_over_);
   auto changes = materialiser_.take(replay_.settled());
   if (changes) tables_at_ = changes->at.lsn;

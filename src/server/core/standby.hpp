@@ -80,6 +80,11 @@ class Standby {
   void outdated();
   void tick(Instant now);
   [[nodiscard]] Instant next_due() const;
+  // A steady stream of small records is written at once, but applied in batches, because the first
+  // record after a sleep finds the processor's caches cold. Any other frame and the end of the link
+  // complete the batch. So does this call, which must precede a decision to lead. Returns false if
+  // a record of the batch does not fit the State; see differs().
+  bool apply_deferred();
 
   // ---- Planned switchover.
   void ask_to_lead();  // Asks the primary for a switchover. Only in Phase::following.
@@ -140,6 +145,7 @@ class Standby {
   [[nodiscard]] bool is_busy() const { return is_between_pages() || !waiting_.empty(); }
   void continue_pages();
   void dispatch(Frame&& frame);
+  [[nodiscard]] bool may_defer(const Records& records) const;
   void note_applied(const Result<void>& applied);
   void on(Welcome&& welcome);
   void on(const Refused& refused);
@@ -165,6 +171,8 @@ class Standby {
   Position primary_end_;
   Lsn snapshot_fork_ = 0;
   Instant last_frame_at_;
+  Instant last_records_at_;
+  Instant steady_since_;  // Records have arrived without a long gap since then.
   Instant now_;
   Instant acks_paused_until_ = Instant::never();  // See take_frames().
   std::uint64_t ping_ = 0;                        // The number of the last Ping on this link.

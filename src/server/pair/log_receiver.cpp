@@ -95,6 +95,8 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
   handlers.frame = [this](Frame&& frame) {
     node_.runner.begin_step();
     standby_.note_traffic(clock_.now());
+    // The response to a forwarded command must not overtake the command's changes.
+    if (!std::holds_alternative<Records>(frame) && !apply_deferred()) return;
     if (pair_.peer_status().on_frame(frame, peer_, clock_.now()) ||
         pair_.bridge_probe().on_frame(frame) || pair_.forwarder().on_frame(frame, link_))
       return;
@@ -176,6 +178,12 @@ PeerConnector::Link LogReceiver::release_link() {
 void LogReceiver::set_disk_late(bool late) {
   disk_late_ = late;
   if (outdated_unwritten_ && !stopped_) note_outdated();
+}
+
+bool LogReceiver::apply_deferred() {
+  if (standby_.apply_deferred()) return true;
+  drain();
+  return false;
 }
 
 bool LogReceiver::mark_outdated() {

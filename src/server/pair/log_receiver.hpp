@@ -45,6 +45,8 @@ class LogReceiver {
   // Sets whether the disk is slow to respond. While it is, this node opens no link, and records
   // only in memory that it is outdated.
   void set_disk_late(bool late);
+  // Brings the State up to the end of the log. See Standby::apply_deferred().
+  bool apply_deferred();
   // Asks the store to free disk space, in the background.
   void reclaim() {
     if (!stopped_) committer_.reclaim();

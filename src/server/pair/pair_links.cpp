@@ -39,6 +39,7 @@ void PairLinks::poll() {
     feed_->set_disk_late(node_.disk.is_late(), node_.clock.now());
     if (controller_.awaits_successor()) feed_->end_hold_down();
   } else {
+    receiver_->apply_deferred();
     receiver_->set_disk_late(node_.disk.is_late());
     receiver_->standby().set_disk_low(node_.disk.is_too_low_to_replicate());
   }

@@ -428,3 +428,84 @@ TEST_CASE("nothing is acknowledged to nobody, and the next primary learns of it"
   fixture.take(fixture.welcome(Welcome::Method::stream, 6));
   CHECK(fixture.answers() == std::vector{Durable{5, 5, 5}});
 }
+
+namespace {
+
+// A standby that is in sync, and has received a record every 10 ms for a second.
+struct SteadyStandby : StandbyFixture {
+  SteadyStandby() {
+    follow();
+    take(log.frame(4, 6));
+    take(Ping{6, true, 1});
+    for (int i = 0; i < 100; ++i) send_session();
+    REQUIRE_FALSE(is_current());
+    (void)standby->take_actions();
+  }
+  void send(const Record& record) {
+    now = now + 10ms;
+    take(Records{record.position.lsn, record.position.lsn, false, {record.bytes}});
+  }
+  void send_session() {
+    const std::size_t number = log.records.size();
+    send(log.add({opened(static_cast<SessionId>(number), std::to_string(number))}));
+  }
+  [[nodiscard]] bool is_current() const { return state.digest() == log.state.digest(); }
+};
+
+using EndBatch = void (*)(SteadyStandby&);
+const std::vector<EndBatch> kBatchEnds{
+    [](SteadyStandby& node) {
+      node.take(Ping{6, true, 2});
+    },
+    [](SteadyStandby& node) {
+      node.take(HandOver{HandOver::Kind::offered, node.log.end(), {}});
+    },
+    [](SteadyStandby& node) { node.standby->disconnected(); },
+    [](SteadyStandby& node) { node.standby->apply_deferred(); },
+    [](SteadyStandby& node) { (void)node.standby->take_tables(); },
+    [](SteadyStandby& node) { node.send(node.log.add_idle(40'000)); },
+    [](SteadyStandby& node) {
+      node.now = node.now + 60ms;
+      node.send_session();
+    }};
+
+}  // namespace
+
+TEST_CASE("a steady stream is written at once, and applied before anything needs the State") {
+  for (std::size_t end = 0; end < kBatchEnds.size(); ++end) {
+    CAPTURE(end);
+    SteadyStandby node;
+    for (std::size_t i = 0; i <= end; ++i) node.send_session();
+    CHECK(node.standby->take_records().size() == node.log.records.size() - 3);
+    CHECK_FALSE(node.is_current());
+    kBatchEnds[end](node);
+    CHECK(node.is_current());
+    CHECK(node.standby->end() == node.log.end());
+    CHECK_FALSE(node.standby->differs());
+  }
+}
+
+TEST_CASE("a deferred record that does not fit the State prevents a takeover and a round") {
+  for (std::size_t end = 0; end < kBatchEnds.size(); ++end) {
+    CAPTURE(end);
+    SteadyStandby node;
+    node.state.apply(SessionEnded{kAnn});
+    node.send(node.log.add({stored(3, "t"), queued(kAnn, 3, 2)}));
+    node.write();
+    kBatchEnds[end](node);
+    CHECK(node.standby->differs());
+    CHECK(demands_of<TakeOver>(node.standby->take_actions()).empty());
+    CHECK(node.standby->tables_at() == 2);
+  }
+}
+
+TEST_CASE("a damaged record in a steady stream is not written") {
+  SteadyStandby node;
+  node.write();
+  const Record record = node.log.add_idle();
+  std::string damaged{ByteView(record.bytes)};
+  damaged[damaged.size() / 2] ^= 1;
+  node.send({record.position, SharedBytes(std::move(damaged))});
+  CHECK(node.standby->take_records().empty());
+  CHECK(node.hang_up().alarm);
+}
