@@ -618,7 +618,9 @@ void Hub::execute(Outputs&& outputs) {
     if (socket != nullptr && socket->phase == ClientSocket::Phase::serving)
       execute(*socket, output, outputs);
   }
-  if (!in_turn_ && !(dirty_.empty() && dropped_.empty())) schedule_turn();
+  if (in_turn_) return;
+  if (poller_.is_polled()) flush_dirty();  // These are the outputs of a whole commit window.
+  if (!(dirty_.empty() && dropped_.empty())) schedule_turn();
 }
 
 void Hub::execute(ClientSocket& socket, Output& output, const Outputs& outputs) {

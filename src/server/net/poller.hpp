@@ -47,6 +47,7 @@ class Poller {
   void poll();
   // Lets each ready socket wake the loop again, as after construction and after leave_loop().
   void watch();
+  [[nodiscard]] bool is_polled() const { return is_polled_; }
   // Says that the reported socket may be ready again, and must not wait for the next poll().
   void expect_more() { has_more_ = true; }
 
