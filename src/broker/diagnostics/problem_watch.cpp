@@ -3,6 +3,7 @@
 #include "base/excerpt.hpp"
 #include "base/fmt.hpp"
 #include "base/format.hpp"
+#include "base/prefetch.hpp"
 #include "broker/clients/revocation.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/resent_pubrels.hpp"
@@ -425,9 +426,12 @@ std::size_t ProblemWatch::check_near_misses(BrokerContext& context, Instant now)
   const std::size_t end = context.state.session_slots();
   SearchBudget budget;
   while (!topics_.empty() && topic_session_ < end && !budget.is_spent()) {
+    // Most devices subscribe to nothing, so their cache misses are the whole cost of this search.
+    if (const Session* later = context.state.session(static_cast<SessionId>(topic_session_ + 16)))
+      prefetch(&later->filters);
     const Session* session = context.state.session(static_cast<SessionId>(topic_session_++));
     budget.spend(SearchBudget::kItem);
-    if (session != nullptr)
+    if (session != nullptr && !session->filters.empty())
       budget.spend(note_near_misses(context.telemetry.notes.problems, *session, topics_, now));
   }
   if (topic_session_ >= end) topics_.clear();
