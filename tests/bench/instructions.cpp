@@ -135,6 +135,7 @@ class Pair {
   [[nodiscard]] bool is_in_sync() const { return feed_.quorum().in_sync() && standby_.in_sync(); }
   void require_equal_states() {
     finish_batch(true);
+    require(standby_.apply_deferred(), "a record does not fit the standby's State");
     require(is_in_sync() && state_.digest() == copy_.digest(), "the standby differs");
   }
 
