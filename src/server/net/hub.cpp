@@ -619,7 +619,8 @@ void Hub::execute(Outputs&& outputs) {
       execute(*socket, output, outputs);
   }
   if (in_turn_) return;
-  if (poller_.is_polled()) flush_dirty();  // These are the outputs of a whole commit window.
+  // Polling gathers the outputs of a whole commit window, so they need no turn of their own.
+  if (poller_.is_polled() && !turn_scheduled_) flush_dirty();
   if (!(dirty_.empty() && dropped_.empty())) schedule_turn();
 }
 
