@@ -1,7 +1,8 @@
-// Photographs the web console at the plant of plant.mjs, MINUTES (default: 6) after its start.
-//   node tests/e2e/console/picture.mjs                      the picture in README
+// Photographs the web console after MINUTES (default: 6), when its charts have filled.
+//   node tests/e2e/console/picture.mjs LINK                 the picture in README, from the link
+//                                                           that `make run` prints
 //   node tests/e2e/console/picture.mjs DIRECTORY [PAGE...]  all pages and their dialogs, or those
-//                                                           such as "devices"
+//                                                           such as "devices", at plant.mjs
 // LOOKS=desktop-light,phone-dark takes only these of the four looks.
 import { mkdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,7 +13,7 @@ import { Plant } from './plant.mjs';
 const MINUTES = Number(process.env.MINUTES ?? 6);
 const README = new URL('../../../docs/console.png', import.meta.url).pathname;
 const SCREENS = { desktop: { width: 1360, height: 860 }, phone: { width: 390, height: 800 } };
-const README_HEIGHT = 985;  // Ends below the charts.
+const README_HEIGHT = 968;  // Ends below the charts.
 const HEIGHT_MAX = 2000;
 const LOOKS = (process.env.LOOKS ?? 'desktop-light,desktop-dark,phone-light,phone-dark').split(',');
 const DETAILS = ['#/devices/client/andon-board', '#/devices/client/press-03', ...BRIDGE_PAGES,
@@ -23,7 +24,9 @@ const DIALOGS = {
   '#/settings/history': ['Roll back to version 5'], '#/backups': ['Download a backup'], '#/alerts': ['Edit Mail'],
   '#/accounts': ['Add account', 'Create token'],
 };
-const [directory, ...wanted] = process.argv.slice(2);
+const [target, ...wanted] = process.argv.slice(2);
+if (!target) throw new Error('Give the link that `make run` prints, or a directory.');
+const directory = target.includes('://') ? null : target;
 
 const nameOf = (address) => decodeURIComponent(address.slice(2)).replace(/\W+/g, '-') || 'overview';
 const isWanted = (address) => wanted.length === 0 || wanted.some((one) => nameOf(address).startsWith(one));
@@ -51,25 +54,25 @@ async function photographWithDialogs(page, address) {
   }
 }
 
-const [plant, browser] = await Promise.all([Plant.start(), Browser.start()]);
+const [plant, browser] = await Promise.all([directory && Plant.start(), Browser.start()]);
 try {
+  const page = await browser.open(plant?.pair.url ?? target, { viewport: SCREENS.desktop });
   await sleep(MINUTES * 60_000);
-  const page = await browser.open(plant.pair.url, { viewport: SCREENS.desktop });
-  if (directory) mkdirSync(directory, { recursive: true });
-  if (directory && isWanted('#/login')) await photograph(page, 'login');
-  await page.goto(plant.pair.link());
   if (directory) {
+    mkdirSync(directory, { recursive: true });
+    if (isWanted('#/login')) await photograph(page, 'login');
+    await page.goto(plant.pair.link());
     await tour(page, DETAILS, (address) => photographWithDialogs(page, address), isWanted);
   } else {
-    await page.getByText('Queue full').first().waitFor();
-    await settled(page);
+    await page.getByText('Memory in use').first().waitFor();
     await page.setViewportSize({ ...SCREENS.desktop, height: README_HEIGHT });
+    await settled(page);
     await page.screenshot({ path: README });
   }
   for (const mistake of page.mistakes) console.error(mistake);
   process.exitCode = page.mistakes.length > 0 ? 1 : 0;
 } finally {
   await browser.stop();
-  await plant.stop();
+  await plant?.stop();
 }
 process.exit();
