@@ -271,7 +271,8 @@ constexpr Command kPairCommands[] = {
      .arguments = {flag(
          "force",
          "Promote anyway. Messages missing here are lost. If the old primary still runs, the "
-         "messages that it acknowledges are later removed from its log; see 'diverged list'.")},
+         "messages that it acknowledges are later removed from its log; see 'diverged list'. "
+         "Clients that were in a QoS 2 exchange with it can also lose later messages.")},
      .columns = {{"role", "role"},
                  {"node", "node"},
                  {"term", "term", Show::count},

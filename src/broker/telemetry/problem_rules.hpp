@@ -114,7 +114,8 @@ enum ProblemTrait : unsigned {
   KIND(set_aside, 1, 10s, 10s, kOfMachine | kUrgent | kSevere,                                     \
        "Has set aside data that the other node lacked: {detail}.",                                 \
        "See them with 'tandemqctl diverged list'. On either node, run 'tandemqctl diverged "       \
-       "replay' to deliver them late, or 'tandemqctl diverged dismiss'.")                          \
+       "replay' to deliver them late, or 'tandemqctl diverged dismiss'. Even after a replay, "     \
+       "clients that were in a QoS 2 exchange can lose messages: see docs/guides/runbook.md.")     \
   /* A node whose diverged data delete a user that still exists. */                                \
   KIND(deleted_user, 1, 10s, 10s, kOfMachine | kUrgent,                                            \
        "Has set aside the deletion of users, who can therefore still log in: {detail}.",           \

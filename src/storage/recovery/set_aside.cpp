@@ -62,6 +62,7 @@ struct TailSurvey {
   std::map<std::string, MessageId> retained;  // The last value of each topic; none if deleted.
   std::set<std::string> rebirths;             // The NCMD topics of the edge nodes that published.
   std::set<MessageId> unmarked_wills;         // See survey_record().
+  std::set<SessionId> receivers;              // The sessions that may have got a QoS 2 PUBLISH.
 
   // The reserved topics have the positions of sinks and the Sparkplug certificates.
   [[nodiscard]] bool is_from_client(const Message& message) const {
@@ -102,6 +103,10 @@ void survey_record(TailSurvey& survey, const OpenedRecord& record) {
     const auto* const before = std::exchange(last_cleared, std::get_if<WillCleared>(&mutation));
     if (const auto* put = std::get_if<ConfigPut>(&mutation); put && !is_config_note(put->key))
       survey.configures = survey.note.needs_review = true;
+    if (const auto* sent = std::get_if<Sent>(&mutation)) survey.receivers.insert(sent->session);
+    if (const auto* queued = std::get_if<Queued>(&mutation);
+        queued && queued->packet_id != 0 && queued->qos == mqtt::QoS::exactly_once)
+      survey.receivers.insert(queued->session);
     // This may be an expiry, but also a deletion that was acknowledged, and that no replay repeats.
     if (const auto* cleared = std::get_if<RetainedCleared>(&mutation)) {
       survey.retained[cleared->topic] = MessageId::none;
@@ -122,6 +127,19 @@ void survey_record(TailSurvey& survey, const OpenedRecord& record) {
     if (message.retain && !message.payload.empty()) survey.retained[message.topic] = message.id;
     survey.count(message);
   }
+}
+
+// Returns whether a subscriber may hold a QoS 2 packet id that the new primary regards as free. The
+// subscriber would discard the next message with that id [MQTT-4.3.3-10], and no replay helps.
+bool leaves_packet_ids(const TailSurvey& survey, const SetAsideFacts& facts) {
+  if (facts.state == nullptr) return !facts.is_complete || !survey.receivers.empty();
+  bool is_held = false;
+  facts.state->for_each_session([&](const Session& session) {
+    if (facts.is_complete && !survey.receivers.contains(session.id)) return;
+    for (std::size_t index = 0; !is_held && index < session.outgoing.inflight_count(); ++index)
+      is_held = session.outgoing[index].qos == mqtt::QoS::exactly_once;
+  });
+  return is_held;
 }
 
 class ReplayWriter {
@@ -289,6 +307,8 @@ Result<void> set_aside(const std::string& path, const SetAsideFacts& facts) {
   std::error_code error;
   if (!std::filesystem::is_directory(path, error))
     for_each_record(path, [&](const OpenedRecord& record) { survey_record(survey, record); });
+  if (facts.may_be_acknowledged && leaves_packet_ids(survey, facts))
+    survey.acknowledges = survey.note.needs_review = true;
   const bool is_open = facts.may_be_acknowledged && (survey.acknowledges || !facts.is_complete);
   if (is_open && facts.state != nullptr)
     if (auto written = write_owed(path, facts, survey); !written) return written;

@@ -265,6 +265,24 @@ def test_an_automatic_replay_of_everything_ends_the_problem(pair):
     expect_messages(cluster, "0")
 
 
+def test_an_unfinished_qos_2_delivery_is_reported_even_after_an_automatic_replay(pair):
+    def deliver(node):
+        with node.connected(client_id="reader", clean=False, props=KEEP) as reader, \
+                node.connected() as sender:
+            sender.publish("t/x", b"in flight", 2)
+            reader.expect(wire.PUBLISH, qos=2)
+
+    cluster = pair("--diverged.auto_replay=t/#")
+    a, b = cluster.nodes
+    force_b(cluster, deliver)
+    a.launch()
+    a.await_text('diverged.auto_replay: {"published":1,')
+    assert [row["state"] for row in tails(a)] == ["open"]
+    await_problem(cluster, "a: .*: 1 acknowledged message and other changes, .*")
+    problem, = (row for row in b.ask_rows("problems") if row.get("kind") == "set_aside")
+    assert "QoS 2" in problem["remedy"]
+
+
 def expect_harmless_tail(one, entries=1):
     a = one.nodes[0]
     a.launch()
