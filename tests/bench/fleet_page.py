@@ -59,6 +59,8 @@ def rows_of(command, rows, rounds):
     output = subprocess.run([sys.executable, script, *command[1:], f"--rounds={rounds}"],
                             stdout=subprocess.PIPE, text=True, check=False).stdout
     note(output)
+    if not all(re.search(pattern, output) for _, pattern, *_ in rows):
+        raise RuntimeError(f"`{' '.join(command)}` ended without a result; see its output above")
     return [[label, *(cell.format(*re.search(pattern, output).groups()) for cell in cells)]
             for label, pattern, *cells in rows]
 

@@ -17,6 +17,8 @@ import tempfile
 import time
 import traceback
 
+import pytest
+
 import bridges  # This import also makes `support` importable.
 import durable
 import failovers
@@ -35,7 +37,7 @@ from support.paths import ROOT
 PAGE = ROOT / "docs/reference/benchmarks.md"
 SAVED = ROOT / "build/bench"
 PROGRAMS = ("tandemqd", "tandemqctl", "tandemq-sink-postgresql", "tandemq-kafka")
-TOOLS = ("cc", "git", "etcd", "keepalived", "nft", "psql")
+TOOLS = ("cc", "git", "etcd", "ip", "keepalived", "nft", "psql")
 OPEN_FILES = plant.IDLE_CONNECTIONS + 500
 INTRODUCTION = """\
 # Benchmarks
@@ -143,6 +145,8 @@ def unmet_requirements(run):
             yield reason
     if resource.getrlimit(resource.RLIMIT_NOFILE)[0] < OPEN_FILES:
         yield f"needs a limit of at least {OPEN_FILES} open files"
+    if not os.path.exists("/dev/net/tun"):
+        yield "needs /dev/net/tun"
     if file_system() == "tmpfs":
         yield "needs $TMPDIR on a disk"
 
@@ -184,7 +188,7 @@ def measure(run, options):
             continue
         try:
             file.write_text(section(run, options))
-        except Exception:  # pylint: disable=broad-except
+        except (Exception, SystemExit, pytest.fail.Exception):  # pylint: disable=broad-except
             traceback.print_exc()
             failed.append(name)
         note(f"== {name}: {'FAILED' if name in failed else 'measured'} after "
@@ -194,7 +198,7 @@ def measure(run, options):
 
 def text(run, options):
     """Returns the page, and with --write also writes it. Exits if any section is missing."""
-    if unmet := [*unmet_requirements(run), *storing.unmet_requirements(options)]:
+    if unmet := [*unmet_requirements(run), *storing.unmet_requirements(run, options)]:
         sys.exit("\n".join(f"--all {message}" for message in unmet))
     rows = "".join(f"| {label} | {value} |\n" for label, value in setup(run, options).items())
     if failed := measure(run, options):

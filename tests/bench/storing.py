@@ -20,7 +20,7 @@ from peers import note
 from plant_loads import await_quiet
 from support import wire
 from support.client import Client
-from support.other_brokers import OtherBroker, RabbitMq3, output_of, version_in
+from support.other_brokers import OtherBroker, RabbitMq3, output_of, unpack, version_in
 from support.paths import TOOLS
 from support.ports import free_port
 
@@ -195,12 +195,24 @@ def check_flushes(broker, trace):
     assert awaited == broker.flushed_copies, f"{broker.name} waits for {awaited} flushes"
 
 
-def unmet_requirements(options):
+def unmet_requirements(run, options):
+    """Yields a message for each unmet requirement. Downloads RabbitMQ the first time."""
     if not (options.sqlite_plugin and options.sqlite_plugin.exists()):
         yield "needs --sqlite-plugin=PATH, and Mosquitto 2.1 as --mosquitto=PATH"
+    else:
+        try:
+            with (tempfile.TemporaryDirectory(prefix="bench-") as directory,
+                  mosquitto(run, options.sqlite_plugin, pathlib.Path(directory) / "mosquitto")):
+                pass
+        except (OSError, RuntimeError) as error:
+            yield f"needs a --mosquitto that can load {options.sqlite_plugin}: {error}"
     for program in ("strace", TOOLS / "nats-server"):
         if not shutil.which(program):
             yield f"needs the program {program}"
+    try:
+        unpack(*RabbitMq3.packages)
+    except subprocess.CalledProcessError:
+        yield f"needs to download the Debian packages {' and '.join(RabbitMq3.packages)}"
 
 
 def measure(run, options, broker, turn):
@@ -224,7 +236,7 @@ def cells(run, median, broker, ours):
 
 
 def section(run, options):
-    if unmet := list(unmet_requirements(options)):
+    if unmet := list(unmet_requirements(run, options)):
         sys.exit("\n".join(f"--storing {message}" for message in unmet))
     with contextlib.ExitStack() as stack:
         directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-")))

@@ -166,10 +166,11 @@ def use_erlang(environment, root):
 
 class RabbitMq3(OtherBroker):
     name, login, max_qos = "RabbitMQ", ("guest", "guest"), 1
+    packages = ("rabbitmq-server", "erlang-base")
 
     def install(self):
         """Returns the directory that has sbin/rabbitmq-server."""
-        root = unpack("rabbitmq-server", "erlang-base")
+        root = unpack(*self.packages)
         use_erlang(self.environment, root)
         return next(root.glob("usr/lib/rabbitmq/lib/rabbitmq_server-*"))
 
