@@ -147,10 +147,10 @@ def takeover_gaps(bench, leaves_transaction):
         site.start()
         carry_both()
         for _ in range(TAKEOVERS * bench.rounds):
+            site.start()
             began = fail(bench, site, leaves_transaction)
             gaps.append([at - began for at in carry_both()])
             site.pair.standby.launch()
-            site.start()
     return zip(*gaps)
 
 
@@ -217,6 +217,8 @@ def rate_cells(rate, *cpus_us):
 def measure_drain(bench, alone, commit_ms):
     with bench.site(alone=alone, direct=not commit_ms) as (site, (out, _)):
         site.start()
+        for sink in site.sinks.values():
+            sink.await_text("the broker at")  # An earlier SIGTERM would find no handler.
         site.stop()
         bench.fill(site, BACKLOG)
         if commit_ms:
