@@ -1,7 +1,6 @@
 """The section of the benchmarks page about a whole fleet at once. Each figure comes from a script
 of its own, which also runs in `make long`. Used by `page`."""
 
-import datetime
 import pathlib
 import re
 import subprocess
@@ -12,8 +11,8 @@ from peers import note
 METHOD = """\
 ## A whole fleet at once
 
-These tests use the default settings on all cores, and a pair has `replication.mode = flushed`. They
-ran on {date}.
+These tests run on all cores. For the broadcasts, the pair has `replication.mode = flushed` and two
+network threads.
 
 - **Slow devices** need 2.5 s for their part of a TLS handshake. After the failover, tandemq's time
   is compared with that of a Mosquitto that has just started.
@@ -68,5 +67,4 @@ def rows_of(command, rows, rounds):
 def section(run, options):
     rows = [row for command, wanted in figures(run).items()
             for row in rows_of(command, wanted, options.rounds)]
-    return (METHOD.format(date=datetime.date.today().isoformat())
-            + run.table(["Measurement", "tandemq", "Compared with", "Ratio"], rows))
+    return METHOD + run.table(["Measurement", "tandemq", "Compared with", "Ratio"], rows)
