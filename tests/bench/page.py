@@ -169,7 +169,8 @@ def setup(run, options):
                    f"{memory_gb:.0f} GB of memory",
         "System": f"{platform.freedesktop_os_release()['PRETTY_NAME']}, Linux {kernel}, "
                   f"{file_system()}",
-        "Rounds": f"{options.rounds}, typically with {options.seconds} s of traffic each",
+        "Rounds": f"{options.plant_rounds} for the plant, disk writes, saturation and memory, "
+                  f"otherwise {options.rounds}; typically {options.seconds} s of traffic each",
     }
 
 

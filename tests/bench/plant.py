@@ -76,6 +76,7 @@ HEAD = ["Measurement", "tandemq", "Compared with", "Result", "Target", "Verdict"
 PAGE_HEAD = ["Measurement", "tandemq", "Other broker", "Ratio"]
 DISK_HEAD = ["Load", "Flushes per second", "Payload (GB per day)", "Written (GB per day)"]
 GB_A_DAY = 86_400 / 1e9  # For one byte a second.
+ROUNDS = 5  # The targets are for medians of five.
 TOLERANCE = 1.05  # Beside the earlier programs.
 CPU, P50 = "broker_cpu_us_per_sent", "puback_p50_us"
 
@@ -260,7 +261,7 @@ def add_options(parser):
     parser.add_argument("--rows", nargs="+", metavar="ROW", choices=list(ROWS),
                         help="with --plant, only these rows: %(choices)s")
     parser.add_argument("--before", metavar="DIR", type=pathlib.Path,
-                        help="with --plant, earlier programs to compare each row with")
+                        help="with --plant or --all, earlier programs to compare these rows with")
 
 
 def measure(run, options, measurements):
@@ -268,7 +269,7 @@ def measure(run, options, measurements):
     found, failed = {measurement: [] for measurement in measurements}, set()
     with contextlib.ExitStack() as stack:
         loads = Loads(run, options, stack)
-        for turn in range(options.rounds):
+        for turn in range(options.plant_rounds):
             for one in measurements[::-1 if turn % 2 else 1]:  # No broker is always the first.
                 if one in failed:
                     continue
@@ -303,13 +304,22 @@ def medians_of(found):
     return lambda measurement, metric: statistics.median(one[metric] for one in found[measurement])
 
 
+def targets_table(run, names, median, failed, has_before):
+    return run.table(HEAD, [
+        [line.what, "", "", "", "", "**failed**", "", name]
+        if failed.intersection(line.measurements(has_before))
+        else [*line.cells(median, has_before), name] for name in names for line in ROWS[name]])
+
+
 def page_tables(run, options, names, writes=()):
-    """Returns the tables of the page for these rows. Raises RuntimeError if a measurement fails."""
-    lines = [line for name in names for line in ROWS[name]]
-    found, failed = measure(run, options, measurements_of(lines, writes))
-    if failed:
-        raise RuntimeError(f"{len(failed)} measurements have failed; see FAILED above")
+    """Returns the tables of the page for these rows, and prints the rows with their targets.
+    Raises RuntimeError if a figure of the page cannot be measured."""
+    lines, has_before = [line for name in names for line in ROWS[name]], bool(options.before)
+    found, failed = measure(run, options, measurements_of(lines, writes, has_before))
     median = medians_of(found)
+    peers.note(targets_table(run, names, median, failed, has_before))
+    if failed.intersection(measurements_of(lines, writes)):
+        raise RuntimeError(f"{len(failed)} measurements have failed; see FAILED above")
     result = run.table(PAGE_HEAD, [line.page_cells(median) for line in lines])
     if writes:
         result += DISK_METHOD + run.table(DISK_HEAD,
@@ -336,19 +346,16 @@ def memory_section(run, options):
 def text(run, options):
     """Returns the tables. If a measurement has failed, prints them and exits with 1."""
     names, has_before = options.rows or list(ROWS), bool(options.before)
-    lines = [(name, line) for name in names for line in ROWS[name]]
+    lines = [line for name in names for line in ROWS[name]]
     writes = WRITES if "disk" in names else []
-    measurements = measurements_of([line for _, line in lines], writes, has_before)
+    measurements = measurements_of(lines, writes, has_before)
     if not run.FLASHMQ and any(measurement[1] == FLASHMQ for measurement in measurements):
         sys.exit("These rows need --flashmq=PATH. Give it, or choose other rows with --rows.")
     found, failed = measure(run, options, measurements)
     median = medians_of(found)
-    result = METHOD.format(rounds=options.rounds)
+    result = METHOD.format(rounds=options.plant_rounds)
     if lines:
-        result += run.table(HEAD, [
-            [line.what, "", "", "", "", "**failed**", "", name]
-            if failed.intersection(line.measurements(has_before))
-            else [*line.cells(median, has_before), name] for name, line in lines])
+        result += targets_table(run, names, median, failed, has_before)
     if writes:
         result += DISK_METHOD + run.table(DISK_HEAD, [
             [write[0], "", "", "**failed**"] if write[1] in failed else disk_cells(median, *write)
