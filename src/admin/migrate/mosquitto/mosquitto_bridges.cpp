@@ -315,8 +315,8 @@ class BridgeTranslator {
   // Configures which messages are queued here while the link is down.
   void add_queue() {
     if (!sends()) return;
-    const auto window =
-        parse_number<std::uint16_t>(settings_.global.value("max_inflight_messages"));
+    const std::string inflight = settings_.global.value("max_inflight_messages");
+    const auto window = parse_number<std::uint16_t>(inflight);
     if (window && *window > 0 && *window < BridgeSettings().max_inflight)
       add("max_inflight", std::to_string(*window));
     const char* const clean =
