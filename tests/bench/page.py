@@ -55,20 +55,20 @@ tandemq writes persistent messages to disk, and in a pair it also replicates the
 
 **Where tandemq wins:**
 
-- **High rates of small messages.** When publishers send in batches, a single node uses less CPU per
-  message than FlashMQ, even if it stores the messages on disk.
+- **High rates of small messages.** When publishers send in batches, a single node usually uses less
+  CPU per message than FlashMQ, even if it stores the messages on disk.
 - **Long queues.** Payloads stay on disk, so a queued message needs a small fraction of the memory
   that it needs in Mosquitto.
 - **Logins after a broker restart.** Verified passwords are cached and need not be hashed again.
 
 **Where tandemq loses:**
 
-- **Many quiet devices.** This is the typical load in a plant. A single node uses about as much CPU
-  as Mosquitto, and a new pair (`flushed`) about 1.4 times as much. With `written`, which commits
-  more often, a pair uses more than twice as much.
+- **Many quiet devices.** This is the typical load in a plant. A single node uses less CPU than
+  Mosquitto, but a new pair (`flushed`) uses about 1.1 times as much. With `written`, which commits
+  more often, a pair uses about twice as much.
 - **Latency.** Mosquitto acknowledges a message from memory, many times faster than tandemq can
   commit it for a persistent session.
-- **Large payloads.** A pair uses about seven times as much CPU as Mosquitto, because it encrypts the
+- **Large payloads.** A pair uses about six times as much CPU as Mosquitto, because it encrypts the
   data for the standby, and checksums and writes it on both nodes.
 - **Startup with a long queue.** Startup time grows with the number of queued messages.
 - **Disk wear.** tandemq writes several times the payload size, which matters on an SD card or eMMC.
