@@ -26,6 +26,7 @@ void BridgeProbe::on_link_lost() {
   // The next standby may be the other node, so each link gets its own result.
   result_.clear();
   result_unsent_ = false;
+  responds_to_ = 0;  // A restarted primary uses the same numbers again.
   schedule();
   if (const Reply reply = std::exchange(reply_, nullptr))
     reply(failure("the connection to the standby was lost before it responded"));
@@ -94,7 +95,8 @@ bool BridgeProbe::on_frame(const Frame& frame) {
   if (trials == nullptr) return false;
   if (trials->asks != 0) {
     responds_to_ = trials->asks;
-    if (!probe_) schedule();
+    probe_.reset();  // A running probe may have read the files before the operator changed them.
+    schedule();
     return true;
   }
   set_result(trials->steps);

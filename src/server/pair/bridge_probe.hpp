@@ -29,8 +29,8 @@ class BridgeProbe {
 
   void schedule() { due_at_ = Instant{}; }  // Makes the next probe due at once.
   // Asks the standby to test its connections to the bridges' remote sites. `reply` gets the steps
-  // of all bridges, or an error if the link is lost or another request replaces this one. Only for
-  // the primary.
+  // of all bridges from a probe that began after this call, or an error if the link is lost or
+  // another request replaces this one. Only for the primary.
   void request(Reply reply);
   void on_link_lost();  // Forgets the last result, and fails the pending request, if any.
   // Returns the frames to send to the peer now: the primary's request for a probe of the bridges,

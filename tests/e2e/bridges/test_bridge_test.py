@@ -1,5 +1,6 @@
 """`bridge test` names the step that fails, against real brokers: Debian's Mosquitto, and ours."""
 
+import contextlib
 import json
 import re
 import socket
@@ -11,8 +12,11 @@ import pytest
 from support.bridged import Edge
 from support.bridges import await_connected, write_bridge
 from support.certificates import PAST, Authority
-from support.ctl import Ctl
+from support.ctl import Ctl, ctl_of
 from support.ports import free_port
+from support.wait import TIMEOUT_S
+
+OWN_KEY = "/proc/self/cwd/plant7.key"  # The same path names a different file for each node.
 
 
 class Site:
@@ -150,11 +154,10 @@ def test_test_messages_pass_tls_to_mosquitto(daemon, site):
     assert [row["step"] for row in steps[-3:]] == ["round trip", "publish", "not tested"]
 
 
-def test_the_standby_lacks_a_key_file(pair, site, tmp_path, monkeypatch):
-    """Each node has files of its own; what the standby lacks is found before it has to lead."""
-    key = "/proc/self/cwd/plant7.key"  # One path, and another file for each node.
+def pair_with_own_keys(pair, site, tmp_path, monkeypatch, other_bridges=""):
+    """Starts a pair in which each node reads the bridge's key from its own directory."""
     file = site.file()
-    file.write_text(file.read_text().replace(str(site.own.key), key))
+    file.write_text(file.read_text().replace(str(site.own.key), OWN_KEY) + other_bridges)
 
     def own(name):
         (tmp_path / name).mkdir()
@@ -165,13 +168,37 @@ def test_the_standby_lacks_a_key_file(pair, site, tmp_path, monkeypatch):
     cluster = pair(f"--bridge.file={file}", own=own)
     cluster.await_sync()
     await_connected(cluster.primary)
+    return cluster
+
+
+def test_the_standby_lacks_a_key_file(pair, site, tmp_path, monkeypatch):
+    """A file that only the standby lacks is reported before a failover."""
+    cluster = pair_with_own_keys(pair, site, tmp_path, monkeypatch)
     steps, _ = steps_of(cluster.primary, 0)
     assert [row["step"] for row in steps if row["node"] == "b"] == ["files", "name", "TCP", "TLS"]
     (tmp_path / "b" / "plant7.key").unlink()
     steps, text = steps_of(cluster.primary, 1)
     failed = [row for row in steps if row["result"] == "failed"]
     assert [(row["node"], row["step"]) for row in failed] == [("b", "files")]
-    assert key in failed[0]["found"] and "node b" in text
+    assert OWN_KEY in failed[0]["found"] and "node b" in text
+
+
+def test_a_probe_that_began_earlier_does_not_answer_the_command(pair, site, tmp_path, monkeypatch):
+    """The standby probes "west" first, and then waits for the TLS handshake of "east"."""
+    with contextlib.ExitStack() as sockets:
+        east = sockets.enter_context(socket.create_server(("127.0.0.1", free_port())))
+        east.settimeout(TIMEOUT_S)
+        address = f"mqtts://127.0.0.1:{east.getsockname()[1]}?ca={site.authority.pem}"
+        cluster = pair_with_own_keys(pair, site, tmp_path, monkeypatch,
+                                     f"[east]\naddress = {address}\ntopic = other/# out 1\n")
+        for _ in ("the primary's bridge", "the standby's probe"):
+            sockets.enter_context(east.accept()[0])
+        (tmp_path / "b" / "plant7.key").unlink()
+        command = ctl_of(cluster.primary).stream("bridge", "test", "west")
+        sockets.enter_context(east.accept()[0])  # A new probe has begun.
+        east.close()
+    errors = command.communicate(timeout=TIMEOUT_S)[1].decode()
+    assert command.returncode == 1 and "node b: the step 'files' has failed" in errors
 
 
 def test_what_becomes_of_a_topic(daemon, tmp_path):
