@@ -11,6 +11,7 @@
 #include "server/shared_config/rollback_request.hpp"
 #include "storage/recovery/recover.hpp"
 #include "storage/recovery/reports.hpp"
+#include "storage/store/read_failure.hpp"
 #include "storage/store/rocks_store.hpp"
 
 #include <filesystem>
@@ -55,6 +56,9 @@ Result<StoreReport> show_store(const std::string& directory) {
 }
 
 Result<StoreReport> verify(const std::string& directory, const OnProgress& progress) {
+  // A cached page would hide a bad sector. verify_directory() reports an unreadable directory.
+  for (const std::string& name : list_directory(directory).value_or(FileNames()))
+    evict_from_page_cache(fmt::format("{}/{}", directory, name));
   const TRY(verified, verify_directory(directory, progress));
   StoreReport report{to_json(*verified), {}};
   for (const Damage& damage : verified->damage)

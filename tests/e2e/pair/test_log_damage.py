@@ -1,6 +1,7 @@
 """A start distinguishes an interrupted write at the end of the log from damage."""
 
 import random
+import resource
 
 import pytest
 
@@ -48,6 +49,21 @@ def test_a_flipped_bit_in_the_last_record_is_damage(one, stop, tmp_path):
     with one.connected() as client:
         client.publish("t", "fourth", 1, 1)
     assert [p for p in queued(one) if p != "third"] == ["first", "second", "fourth"]
+
+
+@pytest.mark.on_disk
+def test_store_verify_reads_the_disk_instead_of_the_page_cache(one, tmp_path):
+    def bytes_read_by_verify():
+        before = resource.getrusage(resource.RUSAGE_CHILDREN).ru_inblock
+        Ctl(tmp_path / "none.sock").text("store", "verify", f"--data-dir={one.directory / 'data'}")
+        return 512 * (resource.getrusage(resource.RUSAGE_CHILDREN).ru_inblock - before)
+
+    with one.connected() as client:
+        client.publish("t", random.randbytes(500_000), 1)
+    one.stop()
+    bytes_read_by_verify()  # This run caches the program and the store.
+    assert bytes_read_by_verify() >= 500_000
+    one.start()
 
 
 def test_an_interrupted_write_is_cut_off_with_a_warning(one):
