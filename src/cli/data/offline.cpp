@@ -72,13 +72,17 @@ Result<StoreReport> verify(const std::string& directory, const OnProgress& progr
 Result<std::unique_ptr<RocksStore>> load_stopped_node(const std::string& data_dir, State& state) {
   const std::string directory = data_dir + "/store";
   auto store = check_no_links(directory).and_then([&] { return open_existing_store(directory); });
-  if (!store) return failure("{} If the broker is running, omit --data-dir.", store.error().text);
+  if (!store)
+    return failure(store.error().text + " If the broker is running, omit --data-dir.",
+                   store.error().cause);
   RecoverOptions recover_options;
   recover_options.message_cache_bytes = 0;
   recover_options.checks_invariants = false;
   const Recovery recovery = recover(**store, state, recover_options);
+  TRY(repairable, check_repairable(recovery));
   if (!recovery.damage.empty())
-    return failure("A part of the data cannot be read:\n" + report_of(recovery));
+    return failure("A part of the data cannot be read:\n" + report_of(recovery),
+                   Error::Cause::damage);
   return store;
 }
 
@@ -140,7 +144,8 @@ int run_offline_store(const Request& request) {
   const bool verifies = request.command->name == "store verify";
   const auto report = check_no_links(directory).and_then(
       [&] { return verifies ? verify(directory, late_progress()) : show_store(directory); });
-  if (!report) return print_error(store.with_original_path(report.error().text));
+  if (!report)
+    return print_error(store.with_original_path(with_repair_advice(report.error()).text));
   print_record(request, report->record);
   for (const std::string& finding : report->findings)
     print_error(store.with_original_path(finding));
@@ -153,7 +158,8 @@ int run_offline_config(const Request& request) {
   become(data_dir.owner());
   State state;
   const auto store = load_stopped_node(path, state);
-  if (!store) return print_error(data_dir.with_original_path(store.error().text));
+  if (!store)
+    return print_error(data_dir.with_original_path(with_repair_advice(store.error()).text));
   const ConfigHistory history(state.config().snapshot());
   if (request.command->name == "config history")
     return print_rows(request, list_versions(history, request.arguments));

@@ -8,6 +8,7 @@
 #include "replication/node_state.hpp"
 #include "storage/recovery/recover.hpp"
 #include "storage/recovery/restore.hpp"
+#include "storage/store/read_failure.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -67,7 +68,7 @@ Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config)
   std::unique_ptr<OfflineBroker> broker(new OfflineBroker(config));
   broker->log_ahead_ = node->log_ahead;
   TRY(copied, broker->copy_store());
-  TRY(recovered, broker->recover_copy(node->term_seen));
+  TRY(recovered, broker->recover_copy(node->term_seen).map_error(with_repair_advice));
   return broker;
 }
 
@@ -83,7 +84,7 @@ Result<void> OfflineBroker::copy_store() const {
     return failure(
         "The store cannot be opened. If a broker is starting, run this command again "
         "when it serves clients. " +
-        store.error().text);
+        with_repair_advice(store.error()).text);
   return (*store)->checkpoint(copy_directory_);
 }
 
@@ -95,8 +96,10 @@ Result<void> OfflineBroker::recover_copy(Term term_seen) {
   RecoverOptions recover_options;
   recover_options.message_cache_bytes = config_.memory.message_cache_bytes;
   const Recovery recovery = recover(*store_, state_, recover_options);
+  TRY(repairable, check_repairable(recovery));
   if (!recovery.damage.empty() || !recovery.broken.empty())
-    return failure("A part of the data cannot be read:\n" + report_of(recovery));
+    return failure("A part of the data cannot be read:\n" + report_of(recovery),
+                   recovery.damage.empty() ? Error::Cause::other : Error::Cause::damage);
   const std::string node = config_.node_id.empty() ? node_id_of_host() : config_.node_id;
   const Term term =
       failover::next_term(std::max(term_seen, recovery.position.term), term_number_of(node), false);

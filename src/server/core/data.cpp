@@ -17,7 +17,6 @@
 #include <chrono>
 #include <filesystem>
 #include <optional>
-#include <string_view>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -27,11 +26,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kAdvice =
-    "To start without the damaged data, set 'store.on_damage = quarantine' in the configuration "
-    "for one start, or add --repair to the usual command line of tandemqd. The damaged data is "
-    "kept in data.dir/quarantine. See docs/guides/troubleshooting.md.";
-
 // Holds the damaged store and damage.jsonl until a full sync has replaced the data.
 constexpr const char* kDamaged = "/store.damaged";
 // Holds them afterwards. Each automatic repair overwrites the previous one's.
@@ -40,14 +34,6 @@ constexpr const char* kRefilled = "/quarantine/refilled";
 constexpr std::uint64_t kAutoRepairBytesMax = 256U << 20U;
 // Reading this much takes a few hundredths of a second, and covers all messages of most plants.
 constexpr std::uint64_t kVerifiedBytes = 16U << 20U;
-
-// The advice is for a single node that refuses to start, and misleads once a repair is under way.
-std::string without_advice(std::string text) {
-  for (const std::string_view advice : {kAdvice, kRepairAdvice})
-    for (std::size_t at = text.find(advice); at != text.npos; at = text.find(advice, at))
-      text.erase(at, advice.size());
-  return text;
-}
 
 std::string new_quarantine(const std::string& data_dir) {
   return fmt::format("{}/quarantine/{}", data_dir, to_instant(std::chrono::system_clock::now()).ms);
@@ -122,9 +108,8 @@ class Opener {
       return failure("the data are damaged:\n" + report_of(recovery), Error::Cause::damage);
     if (!recovery.damage.empty()) {
       if (!tolerant)
-        return failure(
-            fmt::format("a part of the data cannot be read:\n{}{}", report_of(recovery), kAdvice),
-            Error::Cause::damage);
+        return failure("a part of the data cannot be read:\n" + report_of(recovery),
+                       Error::Cause::damage);
       TRY(replaced, set_aside(data, recovery));
     } else if (tolerant) {
       // A running node must not skip damage, and `options.skipped` does not outlive this object.
@@ -167,10 +152,10 @@ class Opener {
     if (error) return failure("{} cannot be prepared: {}", aside, error.message());
     if (auto kept = write_quarantine(aside + "/damage.jsonl", recovery.damage); !kept) return kept;
     log_.warn("damage was set aside in {}", aside);
-    const std::string report = without_advice(report_of(recovery));
+    const std::string report = report_of(recovery);
     for (LinesView lines(report); lines.next();) log_.warn("{}", lines.line());
-    data.missing = without_advice(
-        fmt::format("{}: {}", recovery.damage.front().where, recovery.damage.front().what));
+    data.missing =
+        fmt::format("{}: {}", recovery.damage.front().where, recovery.damage.front().what);
     if (has_remote_node(config_)) data.state->forget_terms();
     {
       TRY(fresh, RocksStore::open(options_of("store.new")));
@@ -332,8 +317,8 @@ Result<Data> open_single(const Config& config, const NodeState& node, bool toler
                          const std::function<void(const std::string&)>& progress) {
   const bool is_incomplete = node.damage == NodeState::Damage::incomplete;
   if (is_incomplete && !tolerant)
-    return failure("the data were damaged, and no other node has replaced them. " +
-                   std::string(kAdvice));
+    return tl::unexpected(with_repair_advice(
+        {"the data were damaged, and no other node has replaced them", Error::Cause::damage}));
   const bool is_lost = has_lost_store(config, node);
   if (is_lost) log.error("{}/store is missing: this node begins without data", config.data_dir);
   auto data = Opener(config, log, progress).open(first_reading(node, tolerant));
@@ -342,8 +327,9 @@ Result<Data> open_single(const Config& config, const NodeState& node, bool toler
   if (data && tolerant) {
     if (const auto read = read_whole_log(*data->store); !read) data = tl::unexpected(read.error());
   }
-  if (data || !tolerant) return data;
-  log.warn("{}", without_advice(data.error().text));
+  if (data) return data;
+  if (!tolerant) return tl::unexpected(with_repair_advice(data.error()));
+  log.warn("{}", data.error().text);
   return Opener(config, log, progress).open(Opener::Reading::tolerant);
 }
 
@@ -355,7 +341,7 @@ Result<Data> replace_damaged(const Config& config, bool tolerant, Logger& log,
     if (tolerant || directory_bytes(store, ".sst") <= kAutoRepairBytesMax) {
       auto repaired = Opener(config, log, progress).open(Opener::Reading::tolerant);
       if (repaired) return repaired;
-      log.warn("the store cannot be repaired: {}", without_advice(repaired.error().text));
+      log.warn("the store cannot be repaired: {}", repaired.error().text);
       std::error_code ignored;
       if (!is_missing(store)) fs::remove_all(store + ".new", ignored);
     }
@@ -384,8 +370,7 @@ Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, L
     data = Opener(config, log, progress).open(first_reading(node, tolerant));
   if (!data) {
     if (data.error().cause != Error::Cause::damage) return data;
-    const std::string text = without_advice(data.error().text);
-    for (LinesView lines(text); lines.next();) log.error("{}", lines.line());
+    for (LinesView lines(data.error().text); lines.next();) log.error("{}", lines.line());
     TRY(noted, note_incomplete(config, node, log));
     node = std::move(*noted);
     data = replace_damaged(config, tolerant, log, progress);

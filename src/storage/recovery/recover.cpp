@@ -231,8 +231,7 @@ Recovery recover(const Store& store, State& state, const RecoverOptions& options
 Result<void> check_repairable(const Recovery& recovery) {
   for (const Damage& one : recovery.damage) {
     const std::string text = fmt::format("{}: {}", one.where, one.what);
-    if (one.cause == Error::Cause::system)
-      return failure(text.substr(0, text.find(kRepairAdvice)), one.cause);
+    if (one.cause == Error::Cause::system) return failure(text, one.cause);
     if (one.cause == Error::Cause::other_format)
       return failure(fmt::format("the data were written by another version of tandemq ({}). "
                                  "Install that version again",

@@ -20,9 +20,17 @@ Error::Cause cause_of(const std::string& error) {
 }
 
 void report_read_failure(DamageReport& damage, const std::string& error) {
-  if (cause_of(error) != Error::Cause::damage) return;
-  // The advice is for a node that is starting. A running node gives its own.
-  damage.report(error.substr(0, error.find(kRepairAdvice)));
+  if (cause_of(error) == Error::Cause::damage) damage.report(error);
+}
+
+Error with_repair_advice(Error error) {
+  if (error.cause != Error::Cause::damage) return error;
+  if (!error.text.ends_with('\n')) error.text += '\n';
+  error.text +=
+      "To start without the damaged data, set 'store.on_damage = quarantine' in the configuration "
+      "for one start, or add --repair to the usual command line of tandemqd. The damaged data is "
+      "kept in data.dir/quarantine. See docs/guides/troubleshooting.md.";
+  return error;
 }
 
 void evict_from_page_cache(const std::string& path) {

@@ -40,7 +40,7 @@ tl::unexpected<Error> open_failure(const rocksdb::Status& status, const std::str
     return text.find(words) != std::string::npos;
   };
   const std::string store = "the store in " + directory;
-  if (is_damage(status)) return with(store + " is damaged" + kRepairAdvice, cause_of(text));
+  if (is_damage(status)) return with(store + " is damaged", cause_of(text));
   if (mentions("Permission denied") || mentions("Read-only file system"))
     return with(
         store + " cannot be written; give the directory and its files to the user of tandemqd",
@@ -93,7 +93,7 @@ Result<void> check_log_exists(const RocksOptions& options, bool is_new) {
   const FileNames names = list_directory(options.directory).value_or(FileNames());
   if (std::ranges::any_of(names, Wal::is_wal_file)) return {};
   const std::string lost = fmt::format("all WAL files in {} are missing", options.directory);
-  if (!is_new && !options.skipped) return failure(lost + kRepairAdvice, Error::Cause::damage);
+  if (!is_new && !options.skipped) return failure(lost, Error::Cause::damage);
   if (!is_new) {
     options.skipped(lost);
     return {};

@@ -80,7 +80,7 @@ std::optional<std::string> next_readable(const NewRows& rows, std::string low) {
 
 tl::unexpected<Error> table_failure(DamageReport& damage, const std::string& message) {
   report_read_failure(damage, message);
-  return failure(message + kRepairAdvice, cause_of(message));
+  return failure(message, cause_of(message));
 }
 
 std::string unreadable(const std::string& family, ByteView from, const rocksdb::Status& status) {

@@ -4,7 +4,6 @@
 #include "base/fmt.hpp"
 #include "base/os/files.hpp"
 #include "storage/store/disk_failure.hpp"
-#include "storage/store/read_failure.hpp"
 
 #include <algorithm>
 #include <array>
@@ -79,7 +78,7 @@ std::string Wal::missing_records(Lsn first, Lsn end) {
 }
 
 Result<void> Wal::damage_found(const std::string& message) const {
-  if (!options_.skipped) return failure(message + kRepairAdvice, Error::Cause::damage);
+  if (!options_.skipped) return failure(message, Error::Cause::damage);
   options_.skipped(message);
   return {};
 }

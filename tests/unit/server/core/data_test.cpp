@@ -2,6 +2,7 @@
 
 #include "storage/recovery/verify.hpp"
 #include "storage/store/rocks_store.hpp"
+#include "storage/store/wal.hpp"
 #include "tests/unit/storage/recovery/history.hpp"
 #include "tests/unit/storage/store/samples.hpp"
 
@@ -203,6 +204,29 @@ TEST_CASE("damage stops the start, and says what it is and what to do") {
     CHECK(refused.error().text.find("--repair") != std::string::npos);
     CHECK(quarantined(config).empty());
   }
+}
+
+TEST_CASE("a single node advises a repair once, whichever part of its store is damaged") {
+  const TempDirectory directory;
+  const Config config = config_of(directory);
+  const std::string store = config.data_dir + "/store";
+  leave_damaged(config);
+  SUBCASE("a row") {}
+  SUBCASE("the name of the manifest") {
+    std::ofstream(store + "/CURRENT") << "nonsense";
+  }
+  SUBCASE("the end of the log") {
+    std::ofstream(store + "/log-end") << "nonsense";
+  }
+  SUBCASE("the whole log") {
+    for (const auto& entry : fs::directory_iterator(store))
+      if (Wal::is_wal_file(entry.path())) fs::remove(entry.path());
+  }
+  const auto refused = opened(config);
+  REQUIRE_FALSE(refused.has_value());
+  const std::string& text = refused.error().text;
+  CHECK(text.find("--repair") != std::string::npos);
+  CHECK(text.find("--repair") == text.rfind("--repair"));
 }
 
 TEST_CASE("damage is set aside if that is wanted, and all else goes on") {

@@ -267,11 +267,10 @@ TEST_CASE("a log that does not continue from the tables is damage") {
 
 TEST_CASE("a read that fails for lack of resources does not advise a repair") {
   Recovery recovery;
-  recovery.damage.push_back(
-      {"the tables", std::string("Too many open files") + kRepairAdvice, "", Error::Cause::system});
+  recovery.damage.push_back({"the tables", "Too many open files", "", Error::Cause::system});
   const Result<void> repairable = check_repairable(recovery);
   REQUIRE_FALSE(repairable.has_value());
-  CHECK(repairable.error().text == "the tables: Too many open files");
+  CHECK(with_repair_advice(repairable.error()).text == "the tables: Too many open files");
 }
 
 TEST_CASE("a record of another format is distinguished from damage") {

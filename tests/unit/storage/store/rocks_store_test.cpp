@@ -147,7 +147,7 @@ TEST_CASE("a damaged block of a table is an error that names it; in repair the r
         store->read_table(Table::queue, [](ByteView, ByteView) { return true; });
     REQUIRE_FALSE(read.has_value());
     CHECK(says(read.error().text, "queue cannot be read after key "));
-    CHECK(says(read.error().text, "--repair"));
+    CHECK(read.error().cause == Error::Cause::damage);
     std::size_t seen = 0;
     const Result<void> of_snapshot =
         store->snapshot()->read(Table::queue, row_key(0), [&](ByteView, ByteView) {
@@ -156,7 +156,7 @@ TEST_CASE("a damaged block of a table is an error that names it; in repair the r
         });
     REQUIRE_FALSE(of_snapshot.has_value());
     CHECK(says(of_snapshot.error().text, "queue cannot be read after key 00000000: "));
-    CHECK(says(of_snapshot.error().text, "--repair"));
+    CHECK(of_snapshot.error().cause == Error::Cause::damage);
     CHECK(seen > 0);
     for (const std::uint32_t i : {0U, 1'999U})
       CHECK(store->find(Table::queue, row_key(i))->value == noise(i, 200));
@@ -331,7 +331,9 @@ TEST_CASE("a store that lost a file is rebuilt from the others in repair") {
   SUBCASE("the name of that list") {
     fs::remove(directory.path() + "/CURRENT");
   }
-  CHECK(says(open_error(options_of(directory.path())), "--repair"));
+  const auto refused = RocksStore::open(options_of(directory.path()));
+  REQUIRE_FALSE(refused.has_value());
+  CHECK(refused.error().cause == Error::Cause::damage);
   std::vector<std::string> told;
   {
     const auto store = opened_for_repair(directory.path(), told);

@@ -107,11 +107,12 @@ void overwrite(const fs::path& path, std::uintmax_t at, const std::string& bytes
 }
 
 // Returns the error of an open() that must fail and change no file.
-std::string refusal(const Wal::Options& options) {
+std::string refusal(const Wal::Options& options, Error::Cause cause = Error::Cause::damage) {
   const auto before = files_in(options.directory);
   const auto log = Wal::open(options);
   REQUIRE_FALSE(log.has_value());
   CHECK((files_in(options.directory) == before));
+  CHECK(log.error().cause == cause);
   return log.error().text;
 }
 
@@ -370,7 +371,7 @@ TEST_CASE("a read error is not the end of the log") {
   options.skipped = options_of(directory.path(), &skipped).skipped;
   error = ENOMEM;  // The data are intact, so there is nothing to repair.
   failures = 1;
-  CHECK_FALSE(says(refusal(options), "--repair"));
+  CHECK(says(refusal(options, Error::Cause::other), "Cannot allocate memory"));
   CHECK(skipped.empty());
   CHECK(holds(*opened(directory.path()), 1, 20));
 }
@@ -385,9 +386,7 @@ TEST_CASE("a file of a newer or older format stops a start and a repair, and sta
     std::vector<std::string> skipped;
     for (const auto& options :
          {options_of(directory.path()), options_of(directory.path(), &skipped)}) {
-      const std::string error = refusal(options);
-      CHECK(says(error, name + " was written by another version"));
-      CHECK_FALSE(says(error, "--repair"));
+      CHECK(says(refusal(options, Error::Cause::other), name + " was written by another version"));
     }
     CHECK(skipped.empty());
   }
@@ -455,7 +454,7 @@ TEST_CASE("damage in what was on the disk is an error, and in repair skipped and
     const auto log = Wal::open(options_of(directory.path()));
     REQUIRE_FALSE(log.has_value());
     CHECK(says(log.error().text, "is damaged after record "));
-    CHECK(says(log.error().text, "set 'store.on_damage = quarantine' for one start"));
+    CHECK(log.error().cause == Error::Cause::damage);
   }
   SUBCASE("of an older one") {
     flip_byte(files[1], 10'000);
