@@ -1,13 +1,14 @@
 #include "replication/node_state.hpp"
 
 #include "base/checksum.hpp"
+#include "base/os/descriptor.hpp"
 #include "base/os/files.hpp"
 #include "config/text_files.hpp"
 
 #include <algorithm>
 #include <cerrno>
-#include <system_error>
 
+#include <fcntl.h>
 #include <sys/types.h>
 
 namespace tandemq {
@@ -120,9 +121,10 @@ Result<std::optional<NodeState>> read_node_state(const std::string& directory) {
 }
 
 bool is_node_state_damaged(const std::string& directory) {
-  const Result<std::string> bytes = read_text_file(path_in(directory));
-  if (bytes) return !check_seal(*bytes);
-  return bytes.error().text.ends_with(std::generic_category().message(EIO));
+  const auto file = Descriptor::open(path_in(directory), O_RDONLY);
+  if (!file) return errno == EIO;
+  const Result<std::string> bytes = file.read_all(kSmallFileMax);
+  return bytes ? !check_seal(*bytes) : bytes.error().cause == Error::Cause::damage;
 }
 
 Result<void> write_node_state(const std::string& directory, const NodeState& state) {

@@ -10,6 +10,13 @@
 #include <unistd.h>
 
 namespace tandemq {
+namespace {
+
+tl::unexpected<Error> failed_read(int error) {
+  return failure(std::strerror(error), error == EIO ? Error::Cause::damage : Error::Cause::other);
+}
+
+}  // namespace
 
 Descriptor Descriptor::open(const std::string& path, int flags, mode_t mode) {
   return Descriptor(::open(path.c_str(), flags | O_CLOEXEC, mode));
@@ -36,7 +43,7 @@ bool Descriptor::write_all(std::string_view bytes) const {
 // The size is only a hint: files in /proc report 0.
 Result<std::string> Descriptor::read_all(std::size_t size_max) const {
   struct stat status = {};
-  if (::fstat(number_, &status) != 0) return failure(std::strerror(errno));
+  if (::fstat(number_, &status) != 0) return failed_read(errno);
   if (S_ISDIR(status.st_mode)) return failure("it is a directory");
   if (!S_ISREG(status.st_mode)) size_max = std::min(size_max, kSmallFileMax);
   std::string bytes;
@@ -45,7 +52,7 @@ Result<std::string> Descriptor::read_all(std::size_t size_max) const {
   while (bytes.size() <= size_max) {
     const ssize_t count = ::read(number_, part.data(), part.size());
     if (count == 0) return bytes;
-    if (count < 0 && errno != EINTR) return failure(std::strerror(errno));
+    if (count < 0 && errno != EINTR) return failed_read(errno);
     if (count > 0) bytes.append(part.data(), static_cast<std::size_t>(count));
   }
   return failure("it is larger than {} MB", size_max >> 20U);

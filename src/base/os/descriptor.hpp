@@ -41,7 +41,8 @@ class Descriptor {
   // Writes all bytes. Returns false and sets errno on failure.
   [[nodiscard]] bool write_all(std::string_view bytes) const;
   // Reads up to the end of the file. Fails after `size_max` bytes, or after kSmallFileMax if the
-  // file is not a regular one. The error is only the reason, such as "it is a directory".
+  // file is not a regular one. The error is only the reason, such as "it is a directory". Its
+  // cause is `damage` after an I/O error.
   [[nodiscard]] Result<std::string> read_all(std::size_t size_max) const;
 
  private:
