@@ -143,7 +143,8 @@ def ignored_pubrels(port):
     while True:
         with (joined(port, "forgetful", clean=False, props=PERSISTENT) as client,
               joined(port, "exact") as publisher):
-            packets = (one for one in iter(client.receive, None) if one.type != wire.PUBREL)
+            packets = (packet for packet in iter(client.receive, None)
+                       if packet.type != wire.PUBREL)
             client.send(wire.subscribe([("f", 2)], 1))
             next(packets)
             for _ in range(100):
@@ -211,14 +212,15 @@ def measure(pair, http_port, inputs, seconds):
             after, most_mb = long_steps(http_port), max(most_mb, leader.rss_mb())
             wait_s = max(wait_s, time.monotonic() - begin)
             time.sleep(0.05)
-        assert trace.poll() is None and all(one.is_alive() for one in workers), "a load has failed"
+        assert trace.poll() is None and all(runner.is_alive() for runner in workers), \
+            "a load has failed"
     except (AssertionError, OSError):
         if not pair.standby.leads():
             raise
         wait_s = max(wait_s, time.monotonic() - begin)
     finally:
-        for one in (trace, *workers):
-            one.kill()
+        for process in (trace, *workers):
+            process.kill()
         trace.wait()
     takeover = "YES" if pair.standby.leads() else "no"
     return [longest_step(before, after), f"{1000 * wait_s:.0f}", str(most_mb - start_mb), takeover]
@@ -252,7 +254,7 @@ def main():
     print("| --- | --- | --- | --- | --- |", flush=True)
     runs = [(workload.__doc__, [workload], options.each) for workload in inputs]
     runs.append(("all together", inputs, options.together))
-    stayed = [run(*one) for one in runs if one[2] > 0]
+    stayed = [run(*plan) for plan in runs if plan[2] > 0]
     return 0 if all(stayed) else 1
 
 

@@ -54,15 +54,15 @@ def write(directory, address):
     return f"--bridge.file={file}"
 
 
-def await_bridge(one, look=lambda: None, **wanted):
+def await_bridge(broker, look=lambda: None, **wanted):
     deadline = time.monotonic() + TIMEOUT_S
     while True:
         look()
-        bridge = ctl_of(one).rows("bridge", "list")[0]
+        bridge = ctl_of(broker).rows("bridge", "list")[0]
         if all(bridge.get(name) == value for name, value in wanted.items()):
             return
         if time.monotonic() > deadline:
-            raise RuntimeError(f"no bridge with {wanted}: {bridge}\n{one.text()}")
+            raise RuntimeError(f"no bridge with {wanted}: {bridge}\n{broker.text()}")
         time.sleep(0.02)
 
 
@@ -97,8 +97,9 @@ def drain(here, there, connect, connect_there):
     ctl_of(here).record("bridge", "resume", "west")
     await_bridge(here, look, queued=0)
     took_s = time.monotonic() - began
-    return (MESSAGES / took_s, statistics.median(round_trips), *((cpu_us(one.process.pid) - before) / MESSAGES
-                                 for one, before in zip((here, there), used)))
+    return (MESSAGES / took_s, statistics.median(round_trips),
+            *((cpu_us(broker.process.pid) - before) / MESSAGES
+              for broker, before in zip((here, there), used)))
 
 
 def far_site(directory):
@@ -116,8 +117,8 @@ def far_site(directory):
         there, here = started
         return drain(here, there, connect, lambda: connect(far.ADDRESSES[1]))
     finally:
-        for one in started:
-            one.remove()
+        for broker in started:
+            broker.remove()
         network.close()
 
 
@@ -129,8 +130,8 @@ def near_site(directory):
         there, here = started
         return drain(here, there, lambda: here.client(wire.V311), lambda: there.client(wire.V311))
     finally:
-        for one in started:
-            one.remove()
+        for broker in started:
+            broker.remove()
 
 
 def section(run, _):

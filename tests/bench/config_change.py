@@ -90,10 +90,10 @@ def main():
         finally:
             for pair in pairs:
                 pair.remove()
-    many, one = map(statistics.median, zip(*rounds))
-    print(f"takeover: median {many:.1f} ms with {USERS:,} users, {one:.1f} ms with one "
-          f"({many / one:.2f} times)")
-    return steps > CHANGES / 4 or many > 1.5 * one
+    many, single = map(statistics.median, zip(*rounds))
+    print(f"takeover: median {many:.1f} ms with {USERS:,} users, {single:.1f} ms with one "
+          f"({many / single:.2f} times)")
+    return steps > CHANGES / 4 or many > 1.5 * single
 
 
 if __name__ == "__main__":

@@ -68,7 +68,8 @@ def memory_mb(pair, field="VmRSS"):
 def measure(pair, count):
     pair.await_sync()
     report = {"empty_mb": memory_mb(pair)}
-    clients = [one for first in range(0, count, BATCH) for one in connect_batch(pair.port, first)]
+    clients = [client for first in range(0, count, BATCH)
+               for client in connect_batch(pair.port, first)]
     pair.await_equal()
     report["connected_mb"] = memory_mb(pair)
     report["received"] = broadcast(pair, clients)

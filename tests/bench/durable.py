@@ -52,10 +52,10 @@ def section(run, options):
             for kind, more, settings in KINDS:
                 print(f"QoS 1, {load} per write, {kind}", file=sys.stderr, flush=True)
                 with run.Broker("tandemq", options=settings) as broker:
-                    one = run.run_load(broker, f"{arguments} {more}", options.seconds)
+                    outcome = run.run_load(broker, f"{arguments} {more}", options.seconds)
                     seen = status(run, broker)
-                    one["rows"] = seen["table_rows"] / seen["received"]["qos1"]
-                stats.setdefault((load, kind), []).append(one)
+                    outcome["rows"] = seen["table_rows"] / seen["received"]["qos1"]
+                stats.setdefault((load, kind), []).append(outcome)
     median = lambda key, name: statistics.median(result[name] for result in stats[key])
     rows = []
     for load, _ in LOADS:
@@ -85,10 +85,10 @@ def recovery(run, more_rows=()):
     command = [str(run.LOAD), "recovery", "--connections", str(SESSIONS), "--json"]
     done = subprocess.run(command, capture_output=True, text=True, check=True,
                           env={**os.environ, "TMPDIR": tempfile.gettempdir()})
-    one = json.loads(done.stdout)
-    rows = [["Memory", f"{one['memory_bytes'] / 1e6:,.0f} MB"],
-            ["Disk space", f"{one['disk_bytes'] / 1e6:,.0f} MB"],
-            ["Time to load the store at startup", f"{one['start_s']:.1f} s"], *more_rows]
+    report = json.loads(done.stdout)
+    rows = [["Memory", f"{report['memory_bytes'] / 1e6:,.0f} MB"],
+            ["Disk space", f"{report['disk_bytes'] / 1e6:,.0f} MB"],
+            ["Time to load the store at startup", f"{report['start_s']:.1f} s"], *more_rows]
     return SESSIONS_METHOD + run.table(["Measurement", "Result"], rows)
 
 

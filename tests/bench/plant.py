@@ -270,17 +270,17 @@ def measure(run, options, measurements):
     with contextlib.ExitStack() as stack:
         loads = Loads(run, options, stack)
         for turn in range(options.plant_rounds):
-            for one in measurements[::-1 if turn % 2 else 1]:  # No broker is always the first.
-                if one in failed:
+            for planned in measurements[::-1 if turn % 2 else 1]:  # No broker is always the first.
+                if planned in failed:
                     continue
-                method, *arguments = one
+                method, *arguments = planned
                 began = time.monotonic()
                 try:
-                    found[one].append(method(loads, *arguments))
-                    result = {name: value for name, value in found[one][-1].items()
+                    found[planned].append(method(loads, *arguments))
+                    result = {name: value for name, value in found[planned][-1].items()
                               if name in PROGRESS}
                 except (RuntimeError, AssertionError, OSError, subprocess.SubprocessError) as error:
-                    failed.add(one)
+                    failed.add(planned)
                     result = f"FAILED: {error}"
                 peers.note(f"round {turn + 1}, {time.monotonic() - began:.1f} s, {method.__name__}, "
                            f"{', '.join(map(str, arguments))}: {result}")
@@ -297,11 +297,12 @@ def disk_cells(median, what, measurement, rate, size):
 def measurements_of(lines, writes, has_before=False):
     return list(dict.fromkeys([measurement for line in lines
                                for measurement in line.measurements(has_before)]
-                              + [one for _, one, _, _ in writes]))
+                              + [written for _, written, _, _ in writes]))
 
 
 def medians_of(found):
-    return lambda measurement, metric: statistics.median(one[metric] for one in found[measurement])
+    return lambda measurement, metric: statistics.median(figures[metric]
+                                                         for figures in found[measurement])
 
 
 def targets_table(run, names, median, failed, has_before):

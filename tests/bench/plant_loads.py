@@ -233,11 +233,12 @@ class Loads:
 
     @contextlib.contextmanager
     def with_absent_client(self, subject):
-        with self.started(subject, ENDLESS_QUEUES if subject.kind == "tandemq" else ()) as (one, _):
-            with Client(one.port, wire.V311) as client:
+        with self.started(subject,
+                          ENDLESS_QUEUES if subject.kind == "tandemq" else ()) as (broker, _):
+            with Client(broker.port, wire.V311) as client:
                 client.connect("absent", clean=False)
                 client.subscribe(("bench/#", 1))
-            yield one
+            yield broker
 
     def fill(self, broker, messages):
         """Queues `messages` more messages, and returns the broker's resident memory."""

@@ -99,10 +99,10 @@ class Pair:
                            programs) for name in "ab"]
         self.primary, self.standby = self.nodes
         try:
-            status = self.primary.wait(lambda one: True, "start")
+            status = self.primary.wait(lambda state: True, "start")
             if status["role"] != "primary" and not prepare:
                 self.primary.ctl("promote")
-            self.standby.wait(lambda one: one["peer"]["in_sync"], "standby in sync")
+            self.standby.wait(lambda state: state["peer"]["in_sync"], "standby in sync")
         except BaseException:
             self.__exit__()
             raise
@@ -122,19 +122,19 @@ def traffic(run, seconds, rounds):
         for load, arguments in LOADS:
             print(f"QoS 1, {load} per write, single node", file=sys.stderr, flush=True)
             with run.Broker("tandemq") as broker:
-                one = run.run_load(broker, arguments, seconds)
-            stats.setdefault((load, "alone"), []).append(one)
+                outcome = run.run_load(broker, arguments, seconds)
+            stats.setdefault((load, "alone"), []).append(outcome)
             for mode in MODES:
                 print(f"QoS 1, {load} per write, {mode}", file=sys.stderr, flush=True)
                 with Pair(run, [f"--replication.mode={mode}"]) as pair:
                     before = [cpu_s(node.process.pid) for node in pair.nodes]
-                    one = run.run_load(pair.primary, arguments, seconds)
+                    outcome = run.run_load(pair.primary, arguments, seconds)
                     spent = [cpu_s(node.process.pid) - since
                              for node, since in zip(pair.nodes, before)]
-                    one["standby_share"] = spent[1] / spent[0]
+                    outcome["standby_share"] = spent[1] / spent[0]
                     if not pair.primary.ctl("status")["peer"]["in_sync"]:
                         raise RuntimeError(f"{mode}: the standby is no longer in sync")
-                stats.setdefault((load, mode), []).append(one)
+                stats.setdefault((load, mode), []).append(outcome)
     median = lambda key, name: statistics.median(result[name] for result in stats[key])
     rows = [[label, load, f"{median((load, kind), 'broker_cpu_us_per_message'):.2f}",
              "–" if kind == "alone" else f"{median((load, kind), 'standby_share'):.2f}",
@@ -150,13 +150,14 @@ def latency(run, rounds):
     stats = {}
     for _ in range(rounds):
         with run.Broker("tandemq", cpus=everywhere) as broker:
-            one = run.run_load(broker, f"commit --messages 2000 --dir {broker.directory.name}", 30)
-        stats.setdefault("alone", []).append(one)
+            outcome = run.run_load(broker, f"commit --messages 2000 --dir {broker.directory.name}",
+                                   30)
+        stats.setdefault("alone", []).append(outcome)
         for mode in MODES:
             with Pair(run, [f"--replication.mode={mode}"], everywhere) as pair:
-                one = run.run_load(pair.primary,
-                                   f"commit --messages 2000 --dir {pair.primary.directory}", 30)
-            stats.setdefault(mode, []).append(one)
+                outcome = run.run_load(pair.primary,
+                                       f"commit --messages 2000 --dir {pair.primary.directory}", 30)
+            stats.setdefault(mode, []).append(outcome)
     median = lambda kind, name: statistics.median(result[name] for result in stats[kind])
     rows = [[label, *(f"{median(kind, f'puback_{name}_us'):,.0f}" for name in ("p50", "p99"))]
             for kind, label in LABELS.items()]
@@ -195,7 +196,7 @@ def promotion(run):
         sessions = pair.primary.ctl("status")["sessions"]
         pair.primary.process.kill()
         pair.primary.process.wait()
-        pair.standby.wait(lambda one: not one["peer"]["connected"], "loss of the primary")
+        pair.standby.wait(lambda status: not status["peer"]["connected"], "loss of the primary")
         began = time.monotonic()
         command = subprocess.Popen([str(run.BUILD / "tandemqctl"),
                                     f"--socket={pair.standby.directory}/admin.sock", "promote"],

@@ -29,14 +29,15 @@ def usage(pid):
     return int(io["read_bytes"]), (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
 
 
-def fill(one, size):
-    with one.connected(client_id="away", clean=False, props={"session_expiry": 3600}) as away:
+def fill(broker, size):
+    with broker.connected(client_id="away", clean=False, props={"session_expiry": 3600}) as away:
         away.subscribe(("t", 1))
         away.disconnect()
-    with one.connected() as sender:
+    with broker.connected() as sender:
         for _ in range(size // 2 // 4_000):  # Each message is in the log and in the tables.
             sender.publish("t", os.urandom(4_000), 1)
-    wait_until(lambda: (info := one.ask("store info"))["tables_at"] == info["last_lsn"], "tables")
+    wait_until(lambda: (info := broker.ask("store info"))["tables_at"] == info["last_lsn"],
+               "tables")
 
 
 def main():

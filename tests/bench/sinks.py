@@ -73,14 +73,14 @@ def running_sink(postgres):
 
 def measure(postgres, payload):
     """Rows a second; CPU of broker and sink, µs a row; bytes of table and indexes, a row."""
-    with running_sink(postgres) as (one, sink):
+    with running_sink(postgres) as (broker, sink):
         sink.stop()
-        fill(one.port, payload)
-        broker_us, began = cpu_us(one.process.pid), time.monotonic()
+        fill(broker.port, payload)
+        broker_us, began = cpu_us(broker.process.pid), time.monotonic()
         sink.start()
         wait_until(lambda: postgres.count() == MESSAGES, "the rows", sink.text)
         took_s = time.monotonic() - began
-        stats = (MESSAGES / took_s, (cpu_us(one.process.pid) - broker_us) / MESSAGES,
+        stats = (MESSAGES / took_s, (cpu_us(broker.process.pid) - broker_us) / MESSAGES,
                    cpu_us(sink.process.pid) / MESSAGES)
     return (*stats, int(postgres.sql("SELECT pg_total_relation_size('mqtt')")[0][0]) / MESSAGES)
 
@@ -109,13 +109,14 @@ def copy_us(postgres):
 def measure_steady(postgres, seconds=STEADY_S):
     """Returns the rows in a transaction, the CPU for a row in µs, and the same for COPY."""
     count = STEADY_RATE * seconds
-    with running_sink(postgres) as (one, sink), Client(one.port) as client:
+    with running_sink(postgres) as (broker, sink), Client(broker.port) as client:
         def publish():
             began = time.monotonic()
             for number, at in enumerate(sorted(random.uniform(0, seconds) for _ in range(count))):
                 time.sleep(max(0, began + at - time.monotonic()))
                 client.publish(f"hall/{number % TOPICS}/sensor", b"x" * 200, 1)
-            wait_until(lambda: not one.ask("clients show", client="$sink/postgresql")["inflight"],
+            wait_until(lambda: not broker.ask("clients show",
+                                              client="$sink/postgresql")["inflight"],
                        "the last rows", sink.text)
 
         client.connect()
@@ -129,7 +130,7 @@ def measure_steady(postgres, seconds=STEADY_S):
 def steady_table(run, postgres, rounds):
     found = [measure_steady(postgres) for _ in range(rounds)]
     rows, sink, copy = (statistics.median(column) for column in zip(*found))
-    ratio = statistics.median(one[1] / one[2] for one in found)
+    ratio = statistics.median(figures[1] / figures[2] for figures in found)
     head = ["Rows per transaction", "CPU per row (µs)", "COPY per row (µs)", "Ratio", "Target"]
     return run.table(head, [[f"{rows:.1f}", f"{sink:.0f}", f"{copy:.1f}", f"{ratio:.1f}", "10"]])
 

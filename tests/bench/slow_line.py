@@ -105,9 +105,10 @@ def drain(line, publisher, subscriber, direction, count):
 
 def report(direction, ours, theirs, count):
     """Prints the results of one direction, and returns whether they are within the budgets."""
-    for name, one in (("tandemq", ours), ("Mosquitto", theirs)):
-        print(f"{direction:3} {name:9} {one.arrived} of {count} in {one.seconds:.1f} s, "
-              f"{one.repeated} repeated, {one.wire_bytes:,} bytes on the wire, {one.cuts} cuts")
+    for name, result in (("tandemq", ours), ("Mosquitto", theirs)):
+        print(f"{direction:3} {name:9} {result.arrived} of {count} in {result.seconds:.1f} s, "
+              f"{result.repeated} repeated, {result.wire_bytes:,} bytes on the wire, "
+              f"{result.cuts} cuts")
     if min(ours.arrived, theirs.arrived) < count:
         print(f"{direction:3} FAILED: messages are missing")
         return False

@@ -34,10 +34,10 @@ BASELINE_RATIO_MAX = 1.01  # Allows for the noise between runs.
 BURSTS_PER_S = 100
 
 
-def connect_all(stack, one, namespace, names):
+def connect_all(stack, broker, namespace, names):
     """Returns the host and the nodes, after the host has received all births."""
     host_topic, timestamp = f"{namespace}/STATE/{HOST}", now_ms()
-    host = stack.enter_context(one.connected(
+    host = stack.enter_context(broker.connected(
         wire.V311, HOST, will=wire.Will(host_topic, state(False, timestamp), 1, True)))
     host.subscribe(f"{namespace}/#")
     host.send(wire.publish(host_topic, state(True, timestamp), 0, retain=True, version=wire.V311))
@@ -45,7 +45,7 @@ def connect_all(stack, one, namespace, names):
     nodes = []
     for name in names:
         will = wire.Will(topic("NDEATH", name, namespace), encode({BD_SEQ: 0}), 1)
-        node = stack.enter_context(one.connected(wire.V311, name, will=will))
+        node = stack.enter_context(broker.connected(wire.V311, name, will=will))
         node.subscribe(topic("NCMD", name, namespace))
         node.publish(topic("NBIRTH", name, namespace),
                      encode({BD_SEQ: 0, REBIRTH: False, VALUE: 0}, 0))
@@ -54,7 +54,7 @@ def connect_all(stack, one, namespace, names):
     return host, nodes
 
 
-def send_data(one, host, nodes, topics, rate, messages):
+def send_data(broker, host, nodes, topics, rate, messages):
     """Sends the messages from each node in turn. Returns the rate that was reached."""
     payloads = [encode({VALUE: 1000 + seq}, seq) for seq in range(256)]
     burst = max(1, rate // BURSTS_PER_S)
@@ -62,14 +62,14 @@ def send_data(one, host, nodes, topics, rate, messages):
     for first in range(0, messages, burst):
         time.sleep(max(0, began + first / rate - time.monotonic()))
         pending = 0
-        one.process.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, one.process.pid, os.WSTOPPED)
+        broker.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, broker.process.pid, os.WSTOPPED)
         for number in range(first, min(first + burst, messages)):
             turn, index = divmod(number, len(nodes))
             packet = wire.publish(topics[index], payloads[(turn + 1) % 256], version=wire.V311)
             nodes[index].send(packet)
             pending += len(packet)
-        one.process.send_signal(signal.SIGCONT)
+        broker.process.send_signal(signal.SIGCONT)
         while pending:
             data = host.socket.recv(pending)
             assert data, "the daemon has closed the connection of the host"
@@ -77,8 +77,8 @@ def send_data(one, host, nodes, topics, rate, messages):
     return messages / (time.monotonic() - began)
 
 
-def set_counting(one, switch):
-    subprocess.run(["vgdb", f"--pid={one.process.pid}", "instrumentation", switch], check=True,
+def set_counting(broker, switch):
+    subprocess.run(["vgdb", f"--pid={broker.process.pid}", "instrumentation", switch], check=True,
                    capture_output=True, timeout=60)
 
 

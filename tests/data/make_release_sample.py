@@ -43,58 +43,58 @@ LEFT_OUT = re.compile(r".*/(reserve|console|LOG(\.old.*)?|.*\.key)")
 LAST_PAYLOAD = "the end of the sample"
 
 
-def configure(one):
+def configure(broker):
     """Starts the broker with users, tokens, access rules, a console account and a paused bridge."""
-    (one.directory / "acl").write_text(sample.RULES)
-    (one.directory / "passwd").touch(0o600)
-    (one.directory / "passwd").write_text(f"{sample.IMPORTED_LOGIN[0]}:{sample.IMPORTED_HASH}\n")
-    one.accept_tokens()
-    one.start_with(f"--auth.acl_file={one.directory / 'acl'}",
-                   f"--auth.password_file={one.directory / 'passwd'}",
-                   f"--store.archive_dir={one.directory / 'archive'}")
-    ctl = ctl_of(one)
+    (broker.directory / "acl").write_text(sample.RULES)
+    (broker.directory / "passwd").touch(0o600)
+    (broker.directory / "passwd").write_text(f"{sample.IMPORTED_LOGIN[0]}:{sample.IMPORTED_HASH}\n")
+    broker.accept_tokens()
+    broker.start_with(f"--auth.acl_file={broker.directory / 'acl'}",
+                      f"--auth.password_file={broker.directory / 'passwd'}",
+                      f"--store.archive_dir={broker.directory / 'archive'}")
+    ctl = ctl_of(broker)
     ctl.text("passwd", "set", sample.LOGIN[0], input=sample.LOGIN[1].encode())
     ctl.text("admin", "add", sample.ACCOUNT["user"], input=sample.ACCOUNT["password"].encode())
     ctl.text("bridge", "set", f"--text={sample.bridge_text(UNUSED_PORT)}")
-    wait_until(lambda: one.ask("bridge pause", name="west"), "the bridge to pause", one.text)
+    wait_until(lambda: broker.ask("bridge pause", name="west"), "the bridge to pause", broker.text)
 
 
-def crash(one):
+def crash(broker):
     """Kills the broker as soon as its archive has all records."""
-    with sample.visit(one, "marker") as client:
+    with sample.visit(broker, "marker") as client:
         client.publish("plant/end", LAST_PAYLOAD, 1, retain=True)
     wait_until(lambda: any(LAST_PAYLOAD.encode() in segment.read_bytes()
-                           for segment in (one.directory / "archive").glob("*.tqlog")),
-               "the archive", one.text)
-    one.kill()
+                           for segment in (broker.directory / "archive").glob("*.tqlog")),
+               "the archive", broker.text)
+    broker.kill()
 
 
-def write_sample(one, target):
-    ctl = ctl_of(one)
-    configure(one)
-    sample.leave_messages(one, sample.HALVES[0])
-    sample.leave_additions(one, sample.HALVES[0])
-    one.stop()  # Writes the tables.
-    one.start()
-    backup = one.directory / "backup.tar"
+def write_sample(broker, target):
+    ctl = ctl_of(broker)
+    configure(broker)
+    sample.leave_messages(broker, sample.HALVES[0])
+    sample.leave_additions(broker, sample.HALVES[0])
+    broker.stop()  # Writes the tables.
+    broker.start()
+    backup = broker.directory / "backup.tar"
     ctl.text("backup", "create", str(backup), "--store-only")
     (target / "backup.tar.gz").write_bytes(gzip.compress(backup.read_bytes(), mtime=0))
-    sample.leave_messages(one, sample.HALVES[1])
-    sample.leave_additions(one, sample.HALVES[1])
+    sample.leave_messages(broker, sample.HALVES[1])
+    sample.leave_additions(broker, sample.HALVES[1])
     (target / "export.jsonl").write_text(ctl.text("export"))
-    crash(one)
+    crash(broker)
     with tarfile.open(target / "data.tar.gz", "w:gz") as tar:
         for name in ("data", "archive"):
-            tar.add(one.directory / name, name,
+            tar.add(broker.directory / name, name,
                     filter=lambda member: None if LEFT_OUT.fullmatch(member.name) else member)
     for name in ("passwd", "acl"):
-        shutil.copyfile(one.directory / name, target / name)
+        shutil.copyfile(broker.directory / name, target / name)
 
     settings = re.findall(r"^#([a-z].* =.*\n)", run_daemon("--print-config-sample").stdout, re.M)
     (target / "tandemq.conf").write_text("".join(settings))
-    (one.directory / "audit.log").unlink()  # The list must not depend on the steps above.
-    one.start()
-    (target / "interfaces.txt").write_text("\n".join(sorted(interfaces(one))) + "\n")
+    (broker.directory / "audit.log").unlink()  # The list must not depend on the steps above.
+    broker.start()
+    (target / "interfaces.txt").write_text("\n".join(sorted(interfaces(broker))) + "\n")
 
 
 def main():

@@ -183,11 +183,11 @@ def lend(daemons, *options):
     test starts it again."""
     if options not in daemons:
         daemons[options] = Daemon(options)
-    one = daemons[options]
-    if not one.is_alive():
-        one.start()
-    yield one
-    one.check()
+    lent = daemons[options]
+    if not lent.is_alive():
+        lent.start()
+    yield lent
+    lent.check()
 
 
 @pytest.fixture
@@ -229,8 +229,8 @@ def machines():
 
     yield boot
     try:
-        for one in started:
-            one.close()
+        for machine in started:
+            machine.close()
     finally:
         network.close()
 

@@ -146,8 +146,8 @@ def slow_connect(port, seconds):
     packet = wire.connect("slow", user=USER, password=PASSWORD)[:-1]  # Its last byte never comes.
     sent = collections.Counter()
 
-    def step(one):
-        at = sent[one.fileno()] = sent[one.fileno()] % len(packet) + 1
+    def step(connection):
+        at = sent[connection.fileno()] = sent[connection.fileno()] % len(packet) + 1
         return packet[at - 1:at]
 
     return herd(port, seconds, 1_000, step)
@@ -159,11 +159,11 @@ def large_connect(port, seconds):
                           password=bytes(60_000))[:-1]
     sent = collections.Counter()
 
-    def step(one):
-        at = sent[one]
+    def step(connection):
+        at = sent[connection]
         if at == len(packet):
             return b""
-        sent[one] = min(at + 16_384, len(packet))
+        sent[connection] = min(at + 16_384, len(packet))
         return packet[at:at + 16_384]
 
     return herd(port, seconds, 1_000, step)
@@ -184,11 +184,11 @@ def slow_tls(port, seconds):
     hello = client_hello()
     begun = set()
 
-    def step(one):
-        if one.fileno() in begun:
+    def step(connection):
+        if connection.fileno() in begun:
             return b""
-        begun.add(one.fileno())
-        return hello[:-7] if one.fileno() % 2 else hello
+        begun.add(connection.fileno())
+        return hello[:-7] if connection.fileno() % 2 else hello
 
     return herd(port, seconds, 1_000, step)
 
@@ -254,14 +254,15 @@ def retained_flood(port, seconds):
         return time.monotonic() < ends or found["sent"] < 2 * RETAINED_MAX
 
     while goes_on():
-        one = Inside(port)
-        while one.open and goes_on():
+        client = Inside(port)
+        while client.open and goes_on():
             topics = (f"mallory/{found['sent']}/{at}" for at in range(100))
             # A send that gives up tears a packet, and all that follows it is lost.
-            one.send(b"".join(wire.publish(topic, bytes(1_000), retain=True) for topic in topics),
-                     unread_s=TIMEOUT_S)
+            client.send(b"".join(wire.publish(topic, bytes(1_000), retain=True)
+                                 for topic in topics),
+                        unread_s=TIMEOUT_S)
             found["sent"] += 100
-        one.close()
+        client.close()
     return found
 
 
@@ -310,18 +311,18 @@ def never_reading(port, seconds):
     """Subscribers that get much and take nothing."""
     deaf = []
     for _ in range(50):
-        one = Inside(port)
-        one.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-        one.send(wire.subscribe([("mallory/#", 1)], 1), reads=False)
-        deaf.append(one)
+        client = Inside(port)
+        client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        client.send(wire.subscribe([("mallory/#", 1)], 1), reads=False)
+        deaf.append(client)
     ends = time.monotonic() + seconds
     found = collections.Counter()
     talker = Inside(port)
     while talker.open and time.monotonic() < ends:
         talker.send(b"".join(wire.publish("mallory/loud", bytes(4_000)) for _ in range(10)))
         found["sent"] += 10
-    for one in [*deaf, talker]:
-        one.close()
+    for client in [*deaf, talker]:
+        client.close()
     return found
 
 
@@ -332,11 +333,11 @@ def web_headers(port, seconds):
     """Requests for a WebSocket that never end: line after line, and lines without an end."""
     begun = set()
 
-    def step(one):
-        if one.fileno() not in begun:
-            begun.add(one.fileno())
+    def step(connection):
+        if connection.fileno() not in begun:
+            begun.add(connection.fileno())
             return REQUEST
-        return b"X" * 2_000 if one.fileno() % 2 else b"X-More: of the same\r\n" * 20
+        return b"X" * 2_000 if connection.fileno() % 2 else b"X-More: of the same\r\n" * 20
 
     return herd(port, seconds, 500, step)
 
@@ -345,8 +346,8 @@ def web_slow(port, seconds):
     """Requests for a WebSocket that come byte by byte."""
     sent = collections.Counter()
 
-    def step(one):
-        at = sent[one.fileno()] = sent[one.fileno()] % len(REQUEST) + 1
+    def step(connection):
+        at = sent[connection.fileno()] = sent[connection.fileno()] % len(REQUEST) + 1
         return REQUEST[at - 1:at]
 
     return herd(port, seconds, 1_000, step)

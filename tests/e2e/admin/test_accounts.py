@@ -211,11 +211,13 @@ def test_polling_and_streams_do_not_keep_an_idle_session_alive_on_either_node(pa
 
     def have_ended():
         assert active.call("renew")[0] == 200
-        statuses = {one.at(node).call("status")[0] for one in idle for node in (first, second)}
+        statuses = {session.at(node).call("status")[0]
+                    for session in idle for node in (first, second)}
         return not stream.readline() and statuses == {401}
 
     wait_until(have_ended, "the idle sessions and their stream to end")
-    assert [one.at(second).call("status")[0] for one in (active, display, script)] == [200] * 3
+    assert [session.at(second).call("status")[0]
+            for session in (active, display, script)] == [200] * 3
     assert [browser.call("renew")[0] for browser in (*idle, script)] == [401, 401, 409]
 
 

@@ -44,10 +44,10 @@ def audited(daemon, tmp_path):
     return broker
 
 
-def await_lines(one, client_id, count):
+def await_lines(broker, client_id, count):
     """Waits for `count` lines about a client and returns them."""
     def mine():
-        return [line for line in lines(one.trail) if line.get("client") == client_id]
+        return [line for line in lines(broker.trail) if line.get("client") == client_id]
     wait_until(lambda: len(mine()) >= count, f"{count} lines about {client_id}", mine)
     return mine()
 

@@ -376,7 +376,8 @@ def test_a_certificate_reaches_both_nodes_and_no_output_shows_a_secret(pair, tmp
                   ("config", "rollback", "1", "--dry-run")):
         said += json.dumps(ctl_of(b).rows(*words))
     said += a.log.read_text() + b.log.read_text()
-    secrets = [one.key.read_text().splitlines()[1] for one in (old, copied, by_command, expired)]
+    secrets = [issued.key.read_text().splitlines()[1]
+               for issued in (old, copied, by_command, expired)]
     secrets += [login(user).strip().rpartition("$")[2] for user in ("anna", "dora")]
     assert not [secret for secret in secrets if secret in said]
 

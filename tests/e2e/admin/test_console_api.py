@@ -51,7 +51,8 @@ def test_a_code_opens_one_session_that_outlives_the_node(consoles, tmp_path):
     assert status == 401 and "used already" in refusal["error"]["text"]
 
     assert browser.call("status")[1]["role"] == "primary"
-    commands = {one["name"] for one in json.loads(browser.open("GET", "/v1/commands").read())}
+    commands = {command["name"]
+                for command in json.loads(browser.open("GET", "/v1/commands").read())}
     assert {"status", "clients list", "history"} <= commands
     assert not {"console", "doctor", "pair create"} & commands
 

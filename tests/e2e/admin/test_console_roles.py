@@ -47,9 +47,9 @@ def all_commands():
     return {name for path in sources for name in re.findall(r'\.name = "(.*?)"', path.read_text())}
 
 
-def with_token(one, role):
-    token = one.ask_rows("token add", name=role, role=role)[-1]["token"]
-    return Browser(http_port(one), token=token)
+def with_token(broker, role):
+    token = broker.ask_rows("token add", name=role, role=role)[-1]["token"]
+    return Browser(http_port(broker), token=token)
 
 
 def read_everything(browser, role, versions=(1,)):

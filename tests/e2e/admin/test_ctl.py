@@ -21,34 +21,34 @@ def started(daemon):
     return broker, ctl_of(broker)
 
 
-def await_count(one, name, count):
-    wait_until(lambda: one.ask("status")[name] == count, f"{count} {name}", one.text)
+def await_count(broker, name, count):
+    wait_until(lambda: broker.ask("status")[name] == count, f"{count} {name}", broker.text)
 
 
-def queue_for(one, name, payloads, topic="t"):
+def queue_for(broker, name, payloads, topic="t"):
     """A session that is away, with messages waiting."""
-    client = one.connected(client_id=name, clean=False, props={"session_expiry": 1000})
+    client = broker.connected(client_id=name, clean=False, props={"session_expiry": 1000})
     client.subscribe((topic, 1))
     client.disconnect()
-    publisher = one.connected(client_id="publisher-of-" + name)
+    publisher = broker.connected(client_id="publisher-of-" + name)
     for payload in payloads:
         publisher.publish(topic, payload, 1)
     publisher.disconnect()
 
 
 def test_the_status_counts_what_is_there(started):
-    one, ctl = started
+    broker, ctl = started
     status = ctl.record("status")
     assert status["role"] == "primary" and status["node"] == "a"
-    await_count(one, "connections", 0)  # The fixture has probed the port.
+    await_count(broker, "connections", 0)  # The fixture has probed the port.
     ctl.text("publish", "kept", "payload", "--retain", "--qos=1")
     assert ctl.record("status")["retained"] == {"count": 1, "bytes": 11}
     assert "retained messages:" in ctl.text("status", "--all")
 
 
 def test_only_owner_and_group_may_use_the_socket(started):
-    one, _ = started
-    assert stat.S_IMODE(os.stat(one.directory / "admin.sock").st_mode) == 0o660
+    broker, _ = started
+    assert stat.S_IMODE(os.stat(broker.directory / "admin.sock").st_mode) == 0o660
 
 
 def test_a_script_that_shuts_down_its_output_gets_the_whole_list(started):
@@ -63,17 +63,17 @@ def test_a_script_that_shuts_down_its_output_gets_the_whole_list(started):
 
 
 def test_a_stream_ends_when_its_script_leaves_with_a_stray_newline(started):
-    one, _ = started
+    broker, _ = started
     body = b'{"filter": ["quiet"]}'
     with socket.socket(socket.AF_UNIX) as script:
         script.settimeout(TIMEOUT_S)
-        script.connect(str(one.directory / "admin.sock"))
+        script.connect(str(broker.directory / "admin.sock"))
         script.sendall(b"POST /v1/subscribe HTTP/1.1\r\nContent-Length: %d\r\n\r\n" % len(body))
         script.sendall(body)
         assert b" 200 " in script.recv(4096)
-        await_count(one, "subscriptions", 1)
+        await_count(broker, "subscriptions", 1)
         script.sendall(b"\r\n")
-    await_count(one, "subscriptions", 0)
+    await_count(broker, "subscriptions", 0)
 
 
 def test_wrong_usage_and_no_broker_are_exit_code_2(started, tmp_path):
@@ -113,8 +113,8 @@ def test_a_client_is_listed_shown_and_kicked(started):
 
 
 def test_a_session_is_deleted(started):
-    one, ctl = started
-    queue_for(one, "away", ["1"])
+    broker, ctl = started
+    queue_for(broker, "away", ["1"])
     assert "away" in [row["client"] for row in ctl.rows("clients", "list", "--sessions")]
     ctl.text("sessions", "delete", "away", "--force")
     assert "There is no session" in ctl.refused("clients", "show", "away")
@@ -160,8 +160,8 @@ def test_retained_messages_are_listed_and_deleted_beyond_the_first_page(started)
 
 
 def test_a_queue_is_shown_peeked_at_and_purged(started):
-    one, ctl = started
-    queue_for(one, "away", ["1", "2", "3"])
+    broker, ctl = started
+    queue_for(broker, "away", ["1", "2", "3"])
     shown = ctl.record("clients", "show", "away")
     assert (shown["queued"], shown["inflight"]) == (3, 0)
     assert [row["payload"] for row in ctl.rows("queue", "peek", "away", "--limit=2")] == ["1", "2"]
@@ -174,8 +174,8 @@ def test_a_queue_is_shown_peeked_at_and_purged(started):
 
 
 def test_drops_are_followed(started):
-    one, ctl = started
-    queue_for(one, "away", ["1"])
+    broker, ctl = started
+    queue_for(broker, "away", ["1"])
     stream = ctl.stream("drops", "--follow", "--client=away")
     try:
         ctl.text("queue", "purge", "away", "--force")
@@ -186,7 +186,7 @@ def test_drops_are_followed(started):
 
 @pytest.mark.parametrize("qos", [0, 1, 2])
 def test_subscribe_shows_messages_as_they_come(started, qos):
-    one, ctl = started
+    broker, ctl = started
     ctl.text("publish", "before", "kept", "--retain", f"--qos={qos}")
     stream = ctl.stream("subscribe", "#", "--qos=2")
     try:
@@ -198,7 +198,7 @@ def test_subscribe_shows_messages_as_they_come(started, qos):
             assert (row["topic"], row["payload"], row["qos"]) == ("t", str(number), qos)
     finally:
         end(stream)
-    await_count(one, "sessions", 0)
+    await_count(broker, "sessions", 0)
 
 
 def test_a_subscription_loses_nothing_of_qos_1(started):

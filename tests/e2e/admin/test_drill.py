@@ -11,13 +11,13 @@ from support.paths import CTL
 LOAD = 100  # Messages before and behind a drill.
 
 
-def probes(one):
-    return "--probe=" + ",".join(f"127.0.0.1:{node.port}" for node in one.nodes)
+def probes(pair):
+    return "--probe=" + ",".join(f"127.0.0.1:{node.port}" for node in pair.nodes)
 
 
-def drill(one, node, *words):
+def drill(pair, node, *words):
     """The exit code, the rows by step and what, and what was said on the way."""
-    done = node.ctl("drill", probes(one), *words)
+    done = node.ctl("drill", probes(pair), *words)
     rows = {}
     for row in map(json.loads, done.stdout.splitlines()):
         rows.setdefault(row["step"], {})[row["item"]] = row["value"]

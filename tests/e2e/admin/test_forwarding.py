@@ -54,19 +54,21 @@ def audited(path, command):
 def required_arguments(command):
     """A change names things that do not exist, so that the second call finds what the first did."""
     def value(argument):
-        one = argument.get("allowed", [None])[0]
-        one = one or ("ghost" if command["changes"] else VALUES.get(argument["name"], "ghost"))
-        return [one] if argument["kind"] == "words" else one
+        choice = argument.get("allowed", [None])[0]
+        choice = choice or ("ghost" if command["changes"]
+                            else VALUES.get(argument["name"], "ghost"))
+        return [choice] if argument["kind"] == "words" else choice
 
     if command["name"] == "explain":  # Needs one of two optional arguments.
         return {"client": VALUES["client"]}
-    return {one["name"]: value(one) for one in command["arguments"] if one["required"]}
+    return {argument["name"]: value(argument)
+            for argument in command["arguments"] if argument["required"]}
 
 
 def comparable(value):
     if isinstance(value, dict):
-        return {key: None if key in CHANGING or key.endswith(("_at", "_ms")) else comparable(one)
-                for key, one in value.items()}
+        return {key: None if key in CHANGING or key.endswith(("_at", "_ms")) else comparable(member)
+                for key, member in value.items()}
     return [comparable(item) for item in value] if isinstance(value, (list, tuple)) else value
 
 

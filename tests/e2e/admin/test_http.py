@@ -21,8 +21,8 @@ from support.ports import free_port
 from support.wait import wait_until
 
 
-def health(one, kind, may_hang=False):
-    status, body = ask(one, f"/health/{kind}") if may_hang else ask_health(one, kind)
+def health(broker, kind, may_hang=False):
+    status, body = ask(broker, f"/health/{kind}") if may_hang else ask_health(broker, kind)
     assert body.endswith("\n") and body.count("\n") == 1
     told = json.loads(body)
     assert told["reason"].endswith(".")
@@ -30,8 +30,8 @@ def health(one, kind, may_hang=False):
     return status, told
 
 
-def codes(one, may_hang=False):
-    return [health(one, kind, may_hang)[0] for kind in ("live", "ready", "primary")]
+def codes(broker, may_hang=False):
+    return [health(broker, kind, may_hang)[0] for kind in ("live", "ready", "primary")]
 
 
 def shape(thing):
@@ -67,8 +67,9 @@ def test_the_status_is_that_of_tandemqctl(alone):
     assert told["role"] == "primary" and told["node"] == "a"
 
 
-def traffic(one, count):
-    with one.connected(client_id="reader") as reader, one.connected(client_id="writer") as writer:
+def traffic(broker, count):
+    with broker.connected(client_id="reader") as reader, \
+            broker.connected(client_id="writer") as writer:
         reader.subscribe(("t", 1))
         for number in range(count):
             writer.publish("t", str(number), qos=number % 3)
@@ -137,14 +138,14 @@ def test_slow_and_rude_clients_keep_neither_machines_nor_clients_waiting(alone):
     port = http_port(alone)
     rude = [socket.create_connection(("127.0.0.1", port)) for _ in range(100)]
     try:
-        for one in rude:
-            one.sendall(b"GET /metrics HTTP/1.1\r\nX-Slow: ")
+        for connection in rude:
+            connection.sendall(b"GET /metrics HTTP/1.1\r\nX-Slow: ")
         with alone.connected() as client:
             client.publish("t", "x", 1)
         assert codes(alone) == [200, 200, 200]
     finally:
-        for one in rude:
-            one.close()
+        for connection in rude:
+            connection.close()
 
 
 def let_go(pipe):
@@ -159,21 +160,21 @@ def test_a_process_that_hangs_is_not_alive(pair, tmp_path):
     """The core thread writes the role file when the role changes, and a pipe waits for a reader."""
     nodes = pair(ANY_PORT, own=lambda name: (f"--vip.role_file={tmp_path / name}",))
     nodes.await_sync()
-    one = nodes.primary
-    assert codes(one) == [200, 200, 200]
-    pipe = tmp_path / f"{one.name}.new"
+    node = nodes.primary
+    assert codes(node) == [200, 200, 200]
+    pipe = tmp_path / f"{node.name}.new"
     os.mkfifo(pipe)
     nodes.standby.kill()
     try:
-        wait_until(lambda: codes(one, may_hang=True) == [503, 503, 503], "the checks to fail")
-        assert health(one, "live", may_hang=True)[1]["role"] == "unknown"
-        status, text = ask(one, "/metrics")
+        wait_until(lambda: codes(node, may_hang=True) == [503, 503, 503], "the checks to fail")
+        assert health(node, "live", may_hang=True)[1]["role"] == "unknown"
+        status, text = ask(node, "/metrics")
         seen = exposition.parse(text)
         assert status == 200 and value(seen, "tandemq_core_up") == 0
         assert "tandemq_term" not in seen and "tandemq_resident_memory_bytes" in seen
     finally:
         with open(os.open(pipe, os.O_RDONLY | os.O_NONBLOCK), "rb"):
-            wait_until(lambda: health(one, "live", may_hang=True)[0] == 200, "the recovery")
+            wait_until(lambda: health(node, "live", may_hang=True)[0] == 200, "the recovery")
 
 
 def test_a_certificate_that_is_slow_to_read_does_not_hold_up_the_core(daemon, tmp_path):

@@ -41,12 +41,12 @@ def test_nobody_gets_further_than_in_mosquitto(tmp_path, pki, name):
                                          f"--out={out}", "--no-db")
     report = done.stderr.decode()
     assert done.returncode == 0, report
-    one = Moved(out, case)
+    moved = Moved(out, case)
     try:
         answers = case.answers()
-        one.stop()
+        moved.stop()
     finally:
-        one.remove()
+        moved.remove()
     for probe, there, here in zip(case.probes, wanted, answers, strict=True):
         further = [a for a, b in zip(there.split(), here.split(), strict=True) if a < b]
         assert not further, f"{probe}: {there} in Mosquitto, {here} here\n{out.read_text()}"

@@ -178,9 +178,9 @@ def test_an_address_of_another_machine_is_one_clear_line(tmp_path):
 # --- the end
 
 
-def await_end(one):
-    assert one.process.wait(RUN_TIMEOUT_S) == 0, one.text()
-    one.start()  # The fixture stops it once more.
+def await_end(broker):
+    assert broker.process.wait(RUN_TIMEOUT_S) == 0, broker.text()
+    broker.start()  # The fixture stops it once more.
 
 
 @rule("a node that stops sends DISCONNECT only if it has a Server Reference")

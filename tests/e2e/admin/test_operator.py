@@ -165,12 +165,13 @@ def test_health_is_an_exit_code(pair):
     cluster.await_sync()
 
 
-def queue_up(one, sessions):
+def queue_up(broker, sessions):
     for i in range(sessions):
-        with one.connected(client_id=f"s{i}", clean=False, props={"session_expiry": 900}) as client:
+        with broker.connected(client_id=f"s{i}", clean=False,
+                              props={"session_expiry": 900}) as client:
             client.subscribe((f"t/{i}", 1))
             client.disconnect()
-    with one.connected() as client:
+    with broker.connected() as client:
         for i in range(sessions):
             client.publish(f"t/{i}", b"x", 1, retain=i % 3 == 0)
 

@@ -44,7 +44,7 @@ class Plant:
         self.websocket, self.small, self.slow = free_port(), free_port(), free_port()
         users = written(directory / "passwords", profile.PASSWORDS + scram_line("line4", "right"))
         rules = written(directory / "rules", RULES)
-        self.one = daemon(
+        self.broker = daemon(
             self.listener.option(), self.strict.option(),
             f"--listener=ws://127.0.0.1:{self.websocket}",
             f"--listener=mqtt://127.0.0.1:{self.small}?"
@@ -52,10 +52,10 @@ class Plant:
             f"--listener=mqtt://127.0.0.1:{self.slow}?message_rate=5",
             f"--auth.password_file={users}", f"--auth.acl_file={rules}", "--auth.anonymous=false",
             ANY_PORT, "--limits.max_queued_messages=20", "--queue_full=block topic hall/#")
-        self.ctl = ctl_of(self.one)
+        self.ctl = ctl_of(self.broker)
 
     def device(self, client_id, host=2, port=None, version=wire.V5, **options):
-        client = Client(port or self.one.port, version, source=f"127.0.0.{host}")
+        client = Client(port or self.broker.port, version, source=f"127.0.0.{host}")
         client.connect(client_id, **options)
         return client
 
@@ -68,18 +68,19 @@ class Plant:
                 pass
 
     def says(self, command, *texts):
-        await_output(self.one, command, *texts)
+        await_output(self.broker, command, *texts)
 
     def problems(self, kind, **arguments):
         """Returns the rows of this kind that are not over."""
-        return [row for row in self.one.ask_rows("problems", **arguments)
+        return [row for row in self.broker.ask_rows("problems", **arguments)
                 if row.get("kind") == kind and not row["resolved"]]
 
     def await_problem(self, kind, **timeout):
-        wait_until(lambda: self.problems(kind), f"the problem {kind}", self.one.text, **timeout)
+        wait_until(lambda: self.problems(kind), f"the problem {kind}", self.broker.text, **timeout)
 
     def await_away(self, client_id):
-        wait_until(lambda: "address" not in (self.one.ask("clients show", client=client_id) or {}),
+        wait_until(lambda: "address" not in
+                   (self.broker.ask("clients show", client=client_id) or {}),
                    f"{client_id} to be gone")
 
 
@@ -90,12 +91,12 @@ def plant(daemon, tmp_path):
 
 def test_connections_that_are_refused(plant, symptoms):
     hello = wire.connect("c")
-    plant.raw(plant.one.port, b"\x16\x03\x01\x00\xa5\x01\x00\x00\xa1\x03\x03" + bytes(160), 11)
+    plant.raw(plant.broker.port, b"\x16\x03\x01\x00\xa5\x01\x00\x00\xa1\x03\x03" + bytes(160), 11)
     plant.raw(plant.listener.port, hello, 12)
     plant.raw(plant.websocket, hello, 13)
-    plant.raw(plant.one.port, b"GET /mqtt HTTP/1.1\r\nHost: a\r\n\r\n", 14)
+    plant.raw(plant.broker.port, b"GET /mqtt HTTP/1.1\r\nHost: a\r\n\r\n", 14)
     for client_id, user, password in (("old-pw", "line4", "wrong"), ("typo", "line5", "right")):
-        with Client(plant.one.port, source="127.0.0.15") as client:
+        with Client(plant.broker.port, source="127.0.0.15") as client:
             client.connect(client_id, user=user, password=password, reason=0x86)
     full = [plant.device(f"small-{n}", 16, plant.small) for n in range(2)]
     with Client(plant.small, source="127.0.0.16") as client:
@@ -105,7 +106,7 @@ def test_connections_that_are_refused(plant, symptoms):
         client.connect("too-many", reason=0x97)
     for client in full:
         client.drop()
-    strange = Authority(plant.one.directory / "strange")
+    strange = Authority(plant.broker.directory / "strange")
     for host, of in ((17, context(strange)), (18, context(plant.listener.authority))):
         with pytest.raises((ssl.SSLError, ConnectionError)), \
                 connection_from(host, plant.listener.port) as plain:
@@ -114,11 +115,11 @@ def test_connections_that_are_refused(plant, symptoms):
     with contextlib.suppress(ssl.SSLError, ConnectionError, AssertionError), \
             TlsClient(plant.strict.port, context(plant.strict.authority, expired)) as client:
         client.connect("press-7")
-    symptoms.expect(plant.one, [
+    symptoms.expect(plant.broker, [
         (1, "connection refused: closed port", "status",
-         f"listens for: mqtt on port {plant.one.port}, mqtts on port {plant.listener.port}"),
+         f"listens for: mqtt on port {plant.broker.port}, mqtts on port {plant.listener.port}"),
         (3, "TLS client on the plain port", PROBLEMS,
-         f"127.0.0.11 Speaks TLS on port {plant.one.port} ... Turn off TLS on the device, or "
+         f"127.0.0.11 Speaks TLS on port {plant.broker.port} ... Turn off TLS on the device, or "
          "set it to"),
         (4, "plain client on the TLS port", PROBLEMS,
          f"127.0.0.12 Connects without TLS on port {plant.listener.port} ... Turn on TLS"),
@@ -144,8 +145,8 @@ def test_connections_that_are_refused(plant, symptoms):
          "127.0.0.18 Does not accept"),
     ])
     plant.says("explain one-more", "limits.connections_per_address is reached")
-    plant.one.await_text("problem: 127.0.0.11: Speaks TLS on port")
-    assert value(metrics(plant.one), "tandemq_problems", kind="login_failed") == 2
+    plant.broker.await_text("problem: 127.0.0.11: Speaks TLS on port")
+    assert value(metrics(plant.broker), "tandemq_problems", kind="login_failed") == 2
 
 
 def test_a_neighbour_behind_the_same_router(plant, symptoms):
@@ -154,11 +155,11 @@ def test_a_neighbour_behind_the_same_router(plant, symptoms):
         def is_paused():
             nonlocal number
             number += 1
-            client = stack.enter_context(Client(plant.one.port, source="127.0.0.20"))
+            client = stack.enter_context(Client(plant.broker.port, source="127.0.0.20"))
             client.send(wire.connect("bad-scale", user="line4", password=f"wrong {number}"))
             return plant.problems("login_throttled")
-        wait_until(is_paused, "logins to be paused", plant.one.text)
-    symptoms.expect(plant.one, [
+        wait_until(is_paused, "logins to be paused", plant.broker.text)
+    symptoms.expect(plant.broker, [
         (6, "right password refused, because a neighbour has a wrong one", PROBLEMS,
          "127.0.0.20 Logins from this address are refused ... because 'bad-scale' sends wrong "
          "passwords")])
@@ -172,7 +173,7 @@ def test_clients_that_drop(plant, symptoms):
             plant.await_away("flaps")
             if n >= 10:
                 wait_until(lambda n=n: any(row.get("count") == n for row in
-                                           plant.one.ask_rows("problems", subject="flaps")),
+                                           plant.broker.ask_rows("problems", subject="flaps")),
                            f"{n} reconnects to be counted")
         with plant.device("rude") as rude:
             rude.send(wire.connect("rude"))
@@ -186,7 +187,7 @@ def test_clients_that_drop(plant, symptoms):
         quiet.expect_closed()
         for client in fighting:
             client.drop()
-    symptoms.expect(plant.one, [
+    symptoms.expect(plant.broker, [
         (14, "drops: device is silent for longer than its Keep Alive", PROBLEMS,
          "quiet Was disconnected: it must send something every 1 s (Keep Alive) and was silent "
          "for"),
@@ -231,7 +232,7 @@ def test_messages_that_do_not_arrive(plant, symptoms):
         plant.says("retained get x/1", "off")
         sleeper = plant.device("sleeper", clean=False, props=KEEP)
         hmi.subscribe("late/t", "secret/#")
-        symptoms.expect(plant.one, [
+        symptoms.expect(plant.broker, [
             (21, "not received: topic differs by a capital", PROBLEMS,
              "hmi-1 Does not get 'hall/3/temp': its subscription 'Hall/+/temp' differs in upper "
              "case."),
@@ -272,7 +273,7 @@ def test_one_client_that_costs_all_others(plant, symptoms):
         laptop.disconnect()
     with plant.device("plc-b") as plc:
         plc.send(b"".join(wire.publish("hall/1", b"", 1, n) for n in range(1, 23)))
-        symptoms.expect(plant.one, [
+        symptoms.expect(plant.broker, [
             (27, "not received by anybody: one forgotten client has a full queue", PROBLEMS,
              "old-laptop Its queue is full: away for ... sessions delete old-laptop"),
             (37, "one publisher hangs", PROBLEMS,
@@ -282,7 +283,7 @@ def test_one_client_that_costs_all_others(plant, symptoms):
     assert plant.ctl.run("sessions", "delete", "old-laptop", "--force").returncode == 0
     with plant.device("fast", port=plant.slow) as fast:
         fast.send(b"".join(wire.publish("t", b"", 2, n) for n in range(1, 400)))
-        symptoms.expect(plant.one, [
+        symptoms.expect(plant.broker, [
             (36, "one publisher is slow: its rate limit", PROBLEMS,
              "fast Publishes too fast and is held back by limits.message_rate"),
             (41, "everything is sent with QoS 2", "clients top", "QOS 2/S", "fast")])
@@ -299,7 +300,7 @@ def test_a_program_that_publishes_what_it_receives(plant, symptoms):
                 gateway.publish("line/echo", gateway.take().payload)
 
     def is_busiest():
-        top = plant.one.ask("clients top") or {}
+        top = plant.broker.ask("clients top") or {}
         return top.get("client") == "gw-1" and top["share_percent"] > 50
 
     with plant.device("gw-1") as gateway:
@@ -308,7 +309,7 @@ def test_a_program_that_publishes_what_it_receives(plant, symptoms):
         thread = threading.Thread(target=repeat)
         thread.start()
         try:
-            symptoms.expect(plant.one, [
+            symptoms.expect(plant.broker, [
                 (33, "thousands of times: a program publishes what it receives", PROBLEMS,
                  "gw-1 Republishes ... 'line/echo' to the same topic: a loop"),
                 (34, "processor at 100 %", "clients top", "SHARE %", "gw-1")])
@@ -337,7 +338,7 @@ def test_clients_that_hang_or_read_slowly(plant, symptoms):
             time.sleep(11)  # A connection that is replaced sooner counts as that of another device.
             old.enter_context(plant.device("forklift", 25))
         plant.await_problem("unacknowledged", timeout_s=120)
-        symptoms.expect(plant.one, [
+        symptoms.expect(plant.broker, [
             (16, "drops: router forgot the connection, device comes again", PROBLEMS,
              "forklift Reconnects from 127.0.0.25 while its old connection is still open"),
             (29, "not received: the client confirms nothing", PROBLEMS,
@@ -391,15 +392,15 @@ def test_problems_and_visits_survive_a_failover(pair, symptoms):
 def test_a_health_check_leaves_no_line_in_the_log(plant):
     first = unique("first")
     plant.device(first).drop()
-    plant.one.await_text(f"'{first}'")
-    before = plant.one.text()
-    for port in (plant.one.port, plant.listener.port):
+    plant.broker.await_text(f"'{first}'")
+    before = plant.broker.text()
+    for port in (plant.broker.port, plant.listener.port):
         for _ in range(5):
             connection_from(1, port).close()
     last = unique("last")
     with plant.device(last):
-        plant.one.await_text(last)
-    new = [line for line in plant.one.text()[len(before):].splitlines()
+        plant.broker.await_text(last)
+    new = [line for line in plant.broker.text()[len(before):].splitlines()
            if first not in line and last not in line]
     assert not new, new
     assert plant.ctl.text("problems") == "No problems.\n"

@@ -25,73 +25,73 @@ assert {PREVIEW, "release-1.0"} <= {path.name for path in RELEASES}, "a release 
 pytestmark = pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.name)
 
 
-@pytest.fixture(name="one")
-def fixture_one():
+@pytest.fixture(name="sample")
+def fixture_sample():
     broker = SampleBroker()
     yield broker
     broker.remove()
 
 
-def unpack(release, one, name):
-    subprocess.run(["tar", "-xzf", release / "data.tar.gz", "--no-same-owner", "-C", one.directory,
-                    name], check=True)
+def unpack(release, broker, name):
+    subprocess.run(["tar", "-xzf", release / "data.tar.gz", "--no-same-owner", "-C",
+                    broker.directory, name], check=True)
 
 
-def start_with_files(release, one):
-    passwords, rules = (shutil.copy(release / name, one.directory) for name in ("passwd", "acl"))
+def start_with_files(release, broker):
+    passwords, rules = (shutil.copy(release / name, broker.directory) for name in ("passwd", "acl"))
     if release.name != PREVIEW:
-        one.accept_tokens()
-    one.start_with(f"--auth.password_file={passwords}", f"--auth.acl_file={rules}")
+        broker.accept_tokens()
+    broker.start_with(f"--auth.password_file={passwords}", f"--auth.acl_file={rules}")
 
 
-def check_all_messages(one):
+def check_all_messages(broker):
     for half in HALVES:
-        check_messages(one, half)
+        check_messages(broker, half)
 
 
-def check_store(release, one):
+def check_store(release, broker):
     """Also checks the data that an export omits."""
-    check_all_messages(one)
+    check_all_messages(broker)
     if release.name != PREVIEW:
         for half in HALVES:
-            check_additions(one, half)
+            check_additions(broker, half)
 
 
-def test_the_data_directory_delivers_its_content(release, one, daemon):
-    unpack(release, one, "data")
-    start_with_files(release, one)
-    check_store(release, one)
+def test_the_data_directory_delivers_its_content(release, sample, daemon):
+    unpack(release, sample, "data")
+    start_with_files(release, sample)
+    check_store(release, sample)
     if release.name != PREVIEW:
-        events = one.ask_rows("events", client="early-lost")
+        events = sample.ask_rows("events", client="early-lost")
         assert {"connected", "disconnected"} <= {row.get("kind") for row in events}
 
     remote = daemon(OPEN)
     with remote.connected() as reader:
         reader.subscribe(("plant/#", 1))
-        admin = Admin(one, **ACCOUNT)
+        admin = Admin(sample, **ACCOUNT)
         admin.rows("bridge set", text=bridge_text(remote.port))
         admin.rows("bridge resume", name="west")
         for half in HALVES:
             reader.take(half, topic=f"plant/{half}/bridged")
-    one.stop()
+    sample.stop()
 
 
-def test_the_backup_is_restored_and_rolled_forward(release, one):
-    unpack(release, one, "archive")
-    backup = one.directory / "backup.tar"
+def test_the_backup_is_restored_and_rolled_forward(release, sample):
+    unpack(release, sample, "archive")
+    backup = sample.directory / "backup.tar"
     backup.write_bytes(gzip.decompress((release / "backup.tar.gz").read_bytes()))
-    ctl_of(one).text("backup", "restore", str(backup), f"--data-dir={one.directory / 'data'}",
-                     f"--archive={one.directory / 'archive'}")
-    one.start()  # Without files, so the users and the rules must come from the store.
-    check_store(release, one)
-    one.stop()
+    ctl_of(sample).text("backup", "restore", str(backup), f"--data-dir={sample.directory / 'data'}",
+                        f"--archive={sample.directory / 'archive'}")
+    sample.start()  # Without files, so the users and the rules must come from the store.
+    check_store(release, sample)
+    sample.stop()
 
 
-def test_the_export_is_imported_with_the_password_file_and_the_rules(release, one):
-    start_with_files(release, one)
-    ctl_of(one).text("import", str(release / "export.jsonl"))
-    check_all_messages(one)
-    one.stop()
+def test_the_export_is_imported_with_the_password_file_and_the_rules(release, sample):
+    start_with_files(release, sample)
+    ctl_of(sample).text("import", str(release / "export.jsonl"))
+    check_all_messages(sample)
+    sample.stop()
 
 
 @pytest.mark.once
@@ -100,8 +100,8 @@ def test_the_configuration_file_is_accepted(release):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_no_interface_is_missing(release, one):
-    unpack(release, one, "data")
-    start_with_files(release, one)
+def test_no_interface_is_missing(release, sample):
+    unpack(release, sample, "data")
+    start_with_files(release, sample)
     promised = set((release / "interfaces.txt").read_text().splitlines())
-    assert sorted(promised - interfaces(one)) == []
+    assert sorted(promised - interfaces(sample)) == []

@@ -91,9 +91,9 @@ def test_a_node_that_cannot_restart_ends_the_pair(run):
 
 def test_a_node_that_cannot_start_ends_the_pair(run, tmp_path):
     (tmp_path / "run/b/node.state").mkdir(parents=True)
-    one = run()
-    assert one.error() == "Node b could not start. See the log above."
-    assert "b | " in one.text() and "A pair is running" not in one.text()
+    demo = run()
+    assert demo.error() == "Node b could not start. See the log above."
+    assert "b | " in demo.text() and "A pair is running" not in demo.text()
 
 
 def test_a_node_that_hangs_at_its_start_ends_the_pair(run, tmp_path):

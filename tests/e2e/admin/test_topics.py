@@ -13,10 +13,10 @@ from support.wait import wait_until
 class Stream:
     """Collects the rows of a command that never ends."""
 
-    def __init__(self, one, command, **arguments):
+    def __init__(self, broker, command, **arguments):
         self.connection, self.rows = http.client.HTTPConnection("localhost"), []
         self.connection.sock = socket.socket(socket.AF_UNIX)
-        self.connection.sock.connect(str(one.directory / "admin.sock"))
+        self.connection.sock.connect(str(broker.directory / "admin.sock"))
         self.socket = self.connection.sock.dup()
         self.connection.request("POST", "/v1/" + command.replace(" ", "/"), json.dumps(arguments))
         self.reader = threading.Thread(target=self.read, daemon=True)

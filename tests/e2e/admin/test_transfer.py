@@ -74,14 +74,15 @@ def test_move(pair, version, tmp_path):
 
 
 def test_a_will_moves_with_the_time_at_which_it_is_due(pair, tmp_path):
-    one, source, other, target = pair()
-    leave_subscribed(one, wire.V5, "watcher", "will")
-    client = one.client()
+    old_broker, source, new_broker, target = pair()
+    leave_subscribed(old_broker, wire.V5, "watcher", "will")
+    client = old_broker.client()
     will = wire.Will("will", b"gone", 1, props={"will_delay": 3600})
     client.connect("mortal", will=will, **keep(wire.V5, 7200))
     began_ms = int(time.time() * 1000)
     client.drop()
-    wait_until(lambda: not one.ask("clients show", client="mortal")["connected"], "it to leave")
+    wait_until(lambda: not old_broker.ask("clients show", client="mortal")["connected"],
+               "it to leave")
     lines = [json.loads(line) for line in source.text("export").splitlines()]
     (exported,) = [line for line in lines if line["type"] == "will"]
     assert began_ms - 1000 < exported["at"] - 3_600_000 < time.time() * 1000 + 1000
@@ -89,7 +90,7 @@ def test_a_will_moves_with_the_time_at_which_it_is_due(pair, tmp_path):
     path = tmp_path / "export.jsonl"
     path.write_text("".join(json.dumps(line) + "\n" for line in lines))
     assert target.record("import", str(path))["imported"]["will"] == 1
-    with resume(other, wire.V5, "watcher") as watcher:
+    with resume(new_broker, wire.V5, "watcher") as watcher:
         watcher.take("gone", qos=1)
     assert time.time() * 1000 > due_ms - 500
 
@@ -118,10 +119,10 @@ def filters_of(ctl, client):
 
 
 def test_what_cannot_be_taken_is_refused_line_by_line(pair, tmp_path):
-    one, source, other, target = pair()
-    leave_subscribed(one, wire.V5, "taken", "t")
-    leave_subscribed(one, wire.V5, "free", "t")
-    leave_subscribed(other, wire.V5, "taken", "own")
+    old_broker, source, new_broker, target = pair()
+    leave_subscribed(old_broker, wire.V5, "taken", "t")
+    leave_subscribed(old_broker, wire.V5, "free", "t")
+    leave_subscribed(new_broker, wire.V5, "taken", "own")
     path = tmp_path / "export.jsonl"
     source.text("export", f"--file={path}")
     path.write_text(path.read_text() + "no JSON\n")
@@ -132,7 +133,7 @@ def test_what_cannot_be_taken_is_refused_line_by_line(pair, tmp_path):
     assert "line 6 refused: The line 'no JSON' cannot be imported" in reasons
     assert target.record("clients", "show", "free")["subscriptions"] == 1
     assert filters_of(target, "taken") == ["own"]
-    with resume(other, wire.V5, "free"):
+    with resume(new_broker, wire.V5, "free"):
         done = target.run("import", "--replace", str(path))
         assert done.returncode == 1
         assert "The client 'free' is connected here" in done.stderr.decode()
@@ -140,8 +141,8 @@ def test_what_cannot_be_taken_is_refused_line_by_line(pair, tmp_path):
 
 
 def test_a_dry_run_reads_and_checks_and_asks_no_broker(pair, tmp_path):
-    one, source, _, target = pair()
-    leave_subscribed(one, wire.V5, "away", "t")
+    old_broker, source, _, target = pair()
+    leave_subscribed(old_broker, wire.V5, "away", "t")
     path = tmp_path / "export.jsonl"
     source.text("export", f"--file={path}")
     nobody = Ctl(tmp_path / "no.sock")

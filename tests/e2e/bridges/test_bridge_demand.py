@@ -8,9 +8,9 @@ from support.wait import wait_until
 from support.wire import V5
 
 
-def await_subscriptions(one, count):
-    wait_until(lambda: bridge_of(one).get("subscriptions") == count, f"{count} subscriptions",
-               one.text)
+def await_subscriptions(broker, count):
+    wait_until(lambda: bridge_of(broker).get("subscriptions") == count, f"{count} subscriptions",
+               broker.text)
 
 
 def test_only_what_is_wanted_comes_also_over_a_failover(pair, edge, tmp_path):
@@ -40,9 +40,9 @@ def test_two_sites_do_not_repeat_each_others_demand(daemon, tmp_path):
     east, west = daemon(), daemon()
     with east.connected(V5) as first, west.connected(V5) as second:
         first.subscribe(("a/1", 1), ("a/2", 1))  # Before there is a bridge.
-        for one, other in ((east, west), (west, east)):
+        for site, other in ((east, west), (west, east)):
             file = write_bridge(tmp_path / "b.conf", other.port, "# in 1 demand")
-            ctl_of(one).text("config", "apply", "--bridges", str(file))
+            ctl_of(site).text("config", "apply", "--bridges", str(file))
         await_subscriptions(east, 2)
         first.subscribe(("a/#", 1))
         await_subscriptions(east, 1)

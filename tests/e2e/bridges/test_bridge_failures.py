@@ -158,12 +158,12 @@ def test_both_pairs_fail_over(pair, tmp_path):
                 for _ in range(200):
                     sent += 1
                     client.publish("t", str(sent), 2, 1 + sent % 1000)
-            for one in harm:
-                one.await_sync()
-            for one in harm:
-                one.kill()
-            for one in harm:
-                one.launch()
+            for cluster in harm:
+                cluster.await_sync()
+            for cluster in harm:
+                cluster.kill()
+            for cluster in harm:
+                cluster.launch()
         wait_until(lambda: bridge_of(here.primary).get("queued") == 0, "the end of the queue",
                    here.text)
         with there.connected(V5, "reader", clean=False,

@@ -23,9 +23,9 @@ def frozen(edge):
         edge.process.send_signal(signal.SIGCONT)
 
 
-def await_problem(one, text):
+def await_problem(broker, text):
     began = time.monotonic()
-    wait_until(lambda: text in str(one.ask_rows("problems")), "the problem", one.text)
+    wait_until(lambda: text in str(broker.ask_rows("problems")), "the problem", broker.text)
     print(f"reported after {time.monotonic() - began:.1f} s")
 
 

@@ -94,14 +94,15 @@ def test_a_message_with_an_invalid_topic_is_acknowledged_dropped_and_reported(si
 
 
 def test_a_filter_at_which_the_other_site_closes_is_not_asked_for_again(site):
-    one, accept = site
+    broker, accept = site
     there, suback = accept()
     with there:
         there.sendall(suback[:-1] + b"\x87")  # Not authorized.
     with accept(has_session=True)[0]:
-        await_connected(one)
-        assert show(one)["denied"] == "t/#"
-        wait_until(lambda: "denies this subscription" in ctl_of(one).text("problems"), "the problem")
+        await_connected(broker)
+        assert show(broker)["denied"] == "t/#"
+        wait_until(lambda: "denies this subscription" in ctl_of(broker).text("problems"),
+                   "the problem")
 
 
 def test_a_bridge_follows_a_reload_of_the_packet_limit(daemon, edge, tmp_path):

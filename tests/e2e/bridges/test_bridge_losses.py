@@ -11,9 +11,9 @@ from support.wait import wait_until
 from support.wire import V5
 
 
-def apply(one, directory, port, *rows, words=(), **more):
+def apply(broker, directory, port, *rows, words=(), **more):
     file = write_bridge(directory / "b.conf", port, *rows, **more)
-    return ctl_of(one).text("config", "apply", "--bridges", str(file), *words)
+    return ctl_of(broker).text("config", "apply", "--bridges", str(file), *words)
 
 
 def test_access_rules_do_not_apply_to_a_bridge_whose_link_is_down(daemon, tmp_path):
@@ -76,11 +76,11 @@ def test_a_message_above_the_size_limit_of_mosquitto_is_refused_at_once(daemon, 
 def test_a_payload_above_the_limit_holds_up_no_bridge(daemon, tmp_path):
     for direction in ("in", "out"):
         source, limited = daemon(), daemon("--limits.max_payload_size=1000")
-        one, hub = (limited, source) if direction == "in" else (source, limited)
-        apply(one, tmp_path, hub.port, f"t {direction} 1")
-        await_connected(one)
+        edge, hub = (limited, source) if direction == "in" else (source, limited)
+        apply(edge, tmp_path, hub.port, f"t {direction} 1")
+        await_connected(edge)
         if direction == "in":
-            wait_until(lambda one=one: bridge_of(one).get("subscriptions"), "the subscription")
+            wait_until(lambda edge=edge: bridge_of(edge).get("subscriptions"), "the subscription")
         with source.connected() as writer, limited.connected() as reader:
             reader.subscribe(("t", 1))
             writer.publish("t", "x" * 1001, 1)

@@ -17,8 +17,8 @@ def bridged(daemon, tmp_path, port, *rows, **options):
     return daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', port, *rows, **options)}")
 
 
-def is_down(one):
-    rows = wait_until(lambda: one.ask_rows("problems"), "'problems'", one.text)
+def is_down(broker):
+    rows = wait_until(lambda: broker.ask_rows("problems"), "'problems'", broker.text)
     return any(row.get("kind") == "bridge_down" and not row["resolved"] for row in rows)
 
 
@@ -67,13 +67,16 @@ def test_a_shared_line_takes_its_share_after_a_remote_restart(daemon, edge, tmp_
 
 def test_a_local_state_is_0_before_the_first_connection(daemon, edge, tmp_path):
     edge.stop()
-    one = bridged(daemon, tmp_path, edge.port, "t out 1",
-                  more=["state_topic = state/up", "state_local_only = true"])
-    wait_until(lambda: retained_of(one.port) == {"state/up": b"0"}, "the first state", one.text)
+    broker = bridged(daemon, tmp_path, edge.port, "t out 1",
+                     more=["state_topic = state/up", "state_local_only = true"])
+    wait_until(lambda: retained_of(broker.port) == {"state/up": b"0"}, "the first state",
+               broker.text)
     edge.start()
-    wait_until(lambda: retained_of(one.port) == {"state/up": b"1"}, "the connection", one.text)
-    act(one, "pause")
-    wait_until(lambda: retained_of(one.port) == {"state/up": b"0"}, "the last state", one.text)
+    wait_until(lambda: retained_of(broker.port) == {"state/up": b"1"}, "the connection",
+               broker.text)
+    act(broker, "pause")
+    wait_until(lambda: retained_of(broker.port) == {"state/up": b"0"}, "the last state",
+               broker.text)
     assert not retained_of(edge.port)
 
 

@@ -26,11 +26,11 @@ def start(daemon, directory, name, port, *others, rows=("t/# both 2", "state/# b
                   f"--cluster.id={name}", ANY_PORT, *options)
 
 
-def bridges(one):
+def bridges(broker):
     """Each site has a bridge, but the command fails while the bridges are too busy to respond."""
-    return wait_until(lambda: [row for row in one.ask_rows("bridge list") or []
+    return wait_until(lambda: [row for row in broker.ask_rows("bridge list") or []
                                if "name" in row],
-                      "the bridges to be listed", one.text)
+                      "the bridges to be listed", broker.text)
 
 
 def await_bridges(sites):
@@ -49,8 +49,8 @@ def check_once(sites):
     for reader in readers:
         reader.subscribe(("t/#", 2), ("state/#", 1))
     for qos in (1, 2, 0):
-        for number, one in enumerate(sites):
-            with one.connected(V5) as device:
+        for number, broker in enumerate(sites):
+            with broker.connected(V5) as device:
                 for n in range(ROUNDS if qos else 1):
                     device.publish(f"t/{number}", f"{qos} {n}", qos, n + 1)
         for reader in readers:
@@ -68,8 +68,8 @@ def check_once(sites):
     for reader in readers:
         reader.expect_silence()
         reader.drop()
-    for one in sites:
-        with one.connected(V5) as late:
+    for broker in sites:
+        with broker.connected(V5) as late:
             late.subscribe(("state/#", 1))
             late.take("new", topic="state/a")
 
@@ -98,9 +98,9 @@ def test_a_ring_without_trust_loses_nothing_and_comes_to_rest(daemon, tmp_path):
         reader.take("x")
     await_empty(sites)
     readers[0].expect_silence()
-    for one, reader in zip(sites, readers):
+    for broker, reader in zip(sites, readers):
         reader.drop()
-        problems = Ctl(one.directory / "admin.sock").run("problems").stdout.decode()
+        problems = Ctl(broker.directory / "admin.sock").run("problems").stdout.decode()
         assert "'auth.trust = bridge user plant'" in " ".join(problems.split())
 
 

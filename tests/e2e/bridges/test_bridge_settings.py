@@ -7,8 +7,8 @@ from support.wait import wait_until
 from support.wire import V5
 
 
-def topics_of(one):
-    lines = ctl_of(one).text("bridge", "show", "--settings").splitlines()
+def topics_of(broker):
+    lines = ctl_of(broker).text("bridge", "show", "--settings").splitlines()
     return [line.removeprefix("topic = ") for line in lines if line.startswith("topic = ")]
 
 

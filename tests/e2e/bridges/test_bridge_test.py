@@ -55,9 +55,9 @@ def fixture_site(tmp_path):
     site.edge.stop()
 
 
-def steps_of(one, code, *words):
+def steps_of(broker, code, *words):
     """The steps of both nodes, and what is said about the first that has failed."""
-    done = Ctl(one.directory / "admin.sock").run("--json", "bridge", "test", "west", *words)
+    done = Ctl(broker.directory / "admin.sock").run("--json", "bridge", "test", "west", *words)
     assert done.returncode == code, done.stdout + done.stderr
     rows = [json.loads(line) for line in done.stdout.splitlines()]
     return [row for row in rows if "step" in row], done.stderr.decode()

@@ -74,18 +74,18 @@ def bridge_option(directory, *addresses):
     return f"--bridge.file={file}"
 
 
-def steps_of(one, code):
-    done = ctl_of(one).run("--json", "bridge", "test", "west")
+def steps_of(broker, code):
+    done = ctl_of(broker).run("--json", "bridge", "test", "west")
     assert done.returncode == code, done.stdout + done.stderr
     rows = [json.loads(line) for line in done.stdout.splitlines()]
     return [row for row in rows if row.get("result") in ("ok", "failed")]
 
 
-def exchange(one, site, large_size=500_000):
+def exchange(broker, site, large_size=500_000):
     """Small messages and one of many frames cross the bridge in both directions."""
     payloads = [b"first", os.urandom(large_size), *(b"%d" % n for n in range(5))]
-    await_connected(one)
-    with one.connected(V5) as here, site.connected(V5) as there:
+    await_connected(broker)
+    with broker.connected(V5) as here, site.connected(V5) as there:
         here.subscribe(("down/#", 1))
         there.subscribe(("up/#", 1))
         for sender, receiver, topic in ((here, there, "up/a"), (there, here, "down/a")):

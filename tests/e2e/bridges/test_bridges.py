@@ -22,15 +22,15 @@ ROWS = ("sensors/# both 1", "up/# in 2", "down/# out 2", "state/# both 1")
 class OwnSites(Sites):
     """The bridge is ours, and the Mosquitto knows nothing of it."""
 
-    def __init__(self, directory, one, edge):
+    def __init__(self, directory, broker, edge):
         self.given = edge
-        super().__init__(directory, one)
+        super().__init__(directory, broker)
 
     def make_edge(self, directory, lines):
         return self.given
 
     def await_bridge(self):
-        await_connected(self.one.primary)
+        await_connected(self.broker.primary)
 
 
 def test_messages_go_both_ways_with_other_names(daemon, tmp_path):

@@ -84,8 +84,8 @@ def test_records_that_cannot_be_published_are_skipped_and_reported(kafka, kafka_
     profile.add_rules(site.broker, "topic deny orders/secret")
     bad = [(b"a/#", b"wildcard"), (None, b"no key"), (b"\xff", b"not UTF-8"), (b"1", bytes(3000)),
            (b"secret", b"denied")]
-    kafka.produce(orders, [one for number, record in enumerate(bad)
-                           for one in (record, (b"1", b"%d" % number))])
+    kafka.produce(orders, [entry for number, record in enumerate(bad)
+                           for entry in (record, (b"1", b"%d" % number))])
     with site.reader("orders/1") as reader:
         site.sink.start()
         site.expect(reader, *numbered(len(bad)))

@@ -60,7 +60,8 @@ def test_a_message_becomes_one_record_in_the_topic_of_the_first_match(kafka, kaf
 
     records = site.exported(spread, 3 * len(JAVA_HASHES))
     for topic, java_hash in JAVA_HASHES.items():
-        assert [(one.partition, one.value) for one in records if one.key == topic.encode()] == [
+        assert [(stored.partition, stored.value) for stored in records
+                if stored.key == topic.encode()] == [
             ((java_hash & 0x7FFFFFFF) % 7, payload) for payload in numbered(3)]
 
     partitions = kafka.topics()

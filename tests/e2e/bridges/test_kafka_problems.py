@@ -106,7 +106,7 @@ def test_two_pairs_with_one_name_are_reported_and_lose_nothing(kafka, kafka_site
     for number, payload in enumerate(payloads):  # Each turn fences the other pair.
         site = sites[number % 2]
         site.publish("hall/1", payload)
-        site.until(lambda one=site: one.queued() == 0, "an empty queue")
+        site.until(lambda current=site: current.queued() == 0, "an empty queue")
     assert values(sites[0].exported(plant, len(payloads))) == payloads
     for site in sites:
         site.await_problem("sink_fenced", f"'{site.id}'")

@@ -23,8 +23,8 @@ ID_DENIED = Error.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
 
 @pytest.fixture(scope="module")
 def server():
-    with Kafka() as one:
-        yield one
+    with Kafka() as cluster:
+        yield cluster
 
 
 @pytest.fixture

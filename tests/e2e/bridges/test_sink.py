@@ -53,8 +53,8 @@ def sink(postgres, tmp_path):
         return new_sink
 
     yield start
-    for one in started:
-        one.stop()
+    for program in started:
+        program.stop()
 
 
 def subscribed(broker):
@@ -314,13 +314,13 @@ def test_a_refused_subscription_is_reported_and_repeated(daemon, postgres, sink)
 
 
 def test_a_bridged_message_has_its_time_of_publication_and_one_row(pair, postgres, tmp_path):
-    one = pair()
-    one.await_sync()
-    first = Sink(tmp_path / "first", one.primary.port, postgres)
+    nodes = pair()
+    nodes.await_sync()
+    first = Sink(tmp_path / "first", nodes.primary.port, postgres)
     first.await_text("The database accepts rows")
-    wait_until(lambda: subscribed(one.primary), "the subscription")
+    wait_until(lambda: subscribed(nodes.primary), "the subscription")
     first.stop()
-    with Client(one.port) as bridge, Client(one.port) as device, Client(one.port) as reader:
+    with Client(nodes.port) as bridge, Client(nodes.port) as device, Client(nodes.port) as reader:
         reader.connect(props={"user_property": [("tandemq-message", "1")]})
         reader.subscribe(("#", 1))
         bridge.connect(props={"user_property": [("tandemq-bridge", "1")]})
@@ -335,10 +335,10 @@ def test_a_bridged_message_has_its_time_of_publication_and_one_row(pair, postgre
         _, message_id, cluster = identity.split(" ", 2)
         postgres.sql(f"""INSERT INTO mqtt VALUES (
             to_timestamp(5), 'a', {number}, NULL, '', '{cluster}', {message_id})""")
-    one.kill()
-    one.launch()
-    second = Sink(tmp_path / "second", one.port, postgres)
-    await_empty_queues(one.primary)
+    nodes.kill()
+    nodes.launch()
+    second = Sink(tmp_path / "second", nodes.port, postgres)
+    await_empty_queues(nodes.primary)
     second.stop()
     assert postgres.sql("SELECT value, time = to_timestamp(5), time > to_timestamp(6) FROM mqtt "
                         "ORDER BY id") == [

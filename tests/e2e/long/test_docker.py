@@ -178,17 +178,18 @@ def test_a_gigabyte_waits_for_absent_clients_in_128_megabytes(lan):
 
 
 def test_make_loads_the_same_bytes_into_podman_which_runs_a_single_broker(lan):
-    one = Terminal(lan.add_host("a"))
+    terminal = Terminal(lan.add_host("a"))
     # The host has no systemd, and may not raise the limit of open files.
-    one.host.write("etc/containers/containers.conf",
-                   '[containers]\ndefault_ulimits = []\n[engine]\ncgroup_manager = "cgroupfs"\n')
+    terminal.host.write("etc/containers/containers.conf",
+                        '[containers]\ndefault_ulimits = []\n'
+                        '[engine]\ncgroup_manager = "cgroupfs"\n')
     files = [image_file(name) for name in ("tandemq", "tandemq-keepalived")]
     before = [file.read_bytes() for file in files]
     script = lan.directory / "podman"
-    script.write_text(f'exec {shlex.join([*one.host.words(), "podman"])} "$@"\n')
+    script.write_text(f'exec {shlex.join([*terminal.host.words(), "podman"])} "$@"\n')
     make("image", f"LOAD=sh {script}")
     assert [file.read_bytes() == old for file, old in zip(files, before)] == [True, True]
-    assert MESSAGE in one.follow("A single broker", "podman")
+    assert MESSAGE in terminal.follow("A single broker", "podman")
 
 
 # ---------------------------------------------------------------- two hosts

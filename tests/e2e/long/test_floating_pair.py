@@ -14,10 +14,10 @@ FLOATING = "198.51.100.10"
 GUIDE = ("cloud", "--move-with")
 
 
-def install(one, cloud):
-    one.write("/etc/systemd/system/tandemq.service.d/cloud.conf", "[Service]\n" + "".join(
-        f"Environment={name}={value}\n" for name, value in cloud.environment(one.host).items()))
-    one.install()
+def install(machine, cloud):
+    machine.write("/etc/systemd/system/tandemq.service.d/cloud.conf", "[Service]\n" + "".join(
+        f"Environment={name}={value}\n" for name, value in cloud.environment(machine.host).items()))
+    machine.install()
 
 
 def expect_refusals(a, b, cloud):
@@ -38,26 +38,27 @@ def test_a_floating_address_follows_the_primary(machines):
     with a.network.inside("client"):
         cloud = Aws(FLOATING, GATEWAY)
 
-    def await_address(one):
-        wait_until(lambda: cloud.holder == one.host, f"{one.host} to take it", one.text, TIMEOUT_S)
+    def await_address(machine):
+        wait_until(lambda: cloud.holder == machine.host, f"{machine.host} to take it",
+                   machine.text, TIMEOUT_S)
 
     with cloud:
-        for one in (a, b):
-            install(one, cloud)
+        for machine in (a, b):
+            install(machine, cloud)
         expect_refusals(a, b, cloud)
         assert etcd.records() and not cloud.moves
         assert f"serves on {FLOATING}:1883" in pair_up_by_guide(a, b, *GUIDE)
         assert cloud.moves == ["a"]
         await_good(a, b)
-        for one in (a, b):
-            one.run("tandemqctl", "doctor")
+        for machine in (a, b):
+            machine.run("tandemqctl", "doctor")
         assert "is for keepalived" in b.call("tandemqctl", "vip", "add", "198.51.100.20").stderr
 
         a.run("tandemqctl", "drill")
         await_address(a)
         await_good(a, b)
-        for one in (b, a):
-            one.run("tandemqctl", "pair", "set", "gateway", GATEWAY)
+        for machine in (b, a):
+            machine.run("tandemqctl", "pair", "set", "gateway", GATEWAY)
         await_address(b)
         cloud.holder = "a"  # Somebody has moved it by hand.
         await_address(b)

@@ -36,7 +36,8 @@ def test_the_real_api_server_passes_the_contract(tmp_path):
     accounts.mkdir()
     with api_server(tmp_path) as api:
         api.kubectl("create", "namespace", NAMESPACE)
-        api.apply(*(one for name, verbs in ACCOUNTS.items() for one in objects_of(name, *verbs)))
+        api.apply(*(manifest for name, verbs in ACCOUNTS.items()
+                    for manifest in objects_of(name, *verbs)))
         for name in ACCOUNTS:
             api.await_success("auth", "can-i", "get", "services/mq", f"--namespace={NAMESPACE}",
                               f"--as=system:serviceaccount:{NAMESPACE}:{name}")

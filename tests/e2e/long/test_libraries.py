@@ -111,12 +111,12 @@ def fusesource(_):
             SOURCES / "FuseSubscriber.java"]
 
 
-def queue_backlog(one, count):
+def queue_backlog(broker, count):
     """Queues numbered QoS 2 messages. They are so long that the subscriber's pipe holds few."""
-    with one.connected(wire.V5, "library", **SESSION) as subscriber:
+    with broker.connected(wire.V5, "library", **SESSION) as subscriber:
         subscriber.subscribe(("numbers", 2))
         subscriber.disconnect()
-    with one.connected() as publisher:
+    with broker.connected() as publisher:
         for first in range(0, count, 100):
             for offset in range(100):
                 publisher.send(wire.publish("numbers", f"{first + offset:0100}", 2, offset + 1))

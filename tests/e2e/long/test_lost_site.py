@@ -14,9 +14,9 @@ RATE = 1000  # Messages a second.
 LOAD_S = 5
 
 
-def serves(one):
+def serves(broker):
     """Whether a client can connect and a message of it is acknowledged."""
-    with contextlib.suppress(OSError), Client(one.port) as client:
+    with contextlib.suppress(OSError), Client(broker.port) as client:
         client.connect()
         return client.publish("first", b"", qos=1)
     return False
@@ -35,7 +35,7 @@ def test_a_lost_site(tmp_path):
                 sites.until(lambda: sites.far.status()["lsn"] >= lsn, "the follower to catch up")
                 report = sites.report()
                 sites.lose_site()
-                flow.one = sites.far
+                flow.broker = sites.far
                 at_loss = flow.acknowledged
                 sites.until(lambda far=sites.far: not far.status()["peer"]["connected"], "the loss")
                 began = time.monotonic()

@@ -80,8 +80,8 @@ def test_an_interruption_at_each_step(bare, where, signal):
         interrupted += 1
         assert create.returncode == joining.returncode == 1, said
         expect_files(before, a, b)
-        for one in bare:
-            one.run("tandemqctl", "wait", "--role=primary")
+        for machine in bare:
+            machine.run("tandemqctl", "wait", "--role=primary")
     assert interrupted > 2
 
 

@@ -62,12 +62,12 @@ def test_the_machines_of_a_pair_are_upgraded_one_after_the_other(machines):
 
 def test_a_store_moves_between_releases(machines):
     both = machines("a") + machines("b", suite="trixie")
-    for one in both:
-        one.install()
+    for machine in both:
+        machine.install()
     for number, (source, target) in enumerate((both, both[::-1], both)):
         source.run("mosquitto_pub", "-q", "1", "-r", "-t", f"hall/{number}", "-m", source.host)
-        for one in both:
-            one.run("systemctl", "stop", "tandemq")
+        for machine in both:
+            machine.run("systemctl", "stop", "tandemq")
         target.run("find", DATA, "-mindepth", "1", "-delete")
         subprocess.run(["cp", "-r", f"{source.root()}{DATA}", f"{target.root()}/var/lib"],
                        check=True)

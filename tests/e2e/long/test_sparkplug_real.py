@@ -107,27 +107,28 @@ def test_the_view_of_a_late_host_equals_the_truth(pair, daemon, tmp_path, progra
         doomed = start("doomed")
         edges = [*living, doomed]
         host.await_view(edges)
-        plant.until(lambda: all(one.statuses()[-1:] == ["connected"] for one in edges), "statuses")
-        seen = {one: len(one.statuses()) for one in living}
+        plant.until(lambda: all(edge_node.statuses()[-1:] == ["connected"]
+                                for edge_node in edges), "statuses")
+        seen = {edge_node: len(edge_node.statuses()) for edge_node in living}
         plant.await_sync()
 
         doomed.process.send_signal(signal.SIGSTOP)  # Its socket stays open until the outage.
         plant.outage([host])
         doomed.die()
-        plant.until(lambda: all(one.has_returned(seen[one]) for one in living),
+        plant.until(lambda: all(edge_node.has_returned(seen[edge_node]) for edge_node in living),
                     "the nodes to return, and to see that the host is offline",
-                    lambda: {one.name: one.statuses() for one in living})
+                    lambda: {edge_node.name: edge_node.statuses() for edge_node in living})
         for _ in range(VALUES):
-            for one in living:
-                one.change()
+            for edge_node in living:
+                edge_node.change()
             plant.play(0.1)
         host.is_running = True
         plant.until(lambda: host.is_online, "the host to be online")
         plant.await_wills(1 + len(living), GRACE_S)
         host.await_view(edges)
-        for one in living:
-            if one.buffers:
-                plant.until(lambda: set(host.history[one.name]) == set(range(VALUES + 1)),
+        for edge_node in living:
+            if edge_node.buffers:
+                plant.until(lambda: set(host.history[edge_node.name]) == set(range(VALUES + 1)),
                             "all buffered values", lambda: host.history)
-            one.die()
+            edge_node.die()
         host.await_view(edges)

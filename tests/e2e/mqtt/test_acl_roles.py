@@ -83,9 +83,9 @@ def tokens(daemon, tmp_path):
     return broker
 
 
-def token_client(one, user, *roles, **connect):
-    password = one.key.token(sub=user, roles=list(roles))
-    return one.connected(password=password, **connect)
+def token_client(broker, user, *roles, **connect):
+    password = broker.key.token(sub=user, roles=list(roles))
+    return broker.connected(password=password, **connect)
 
 
 @rule("the roles of a token hold for its connection and no other", NEW)

@@ -147,8 +147,8 @@ def prove(client, scram):
     client.send(auth(0x18, scram.final(challenge_of(client))))
 
 
-def logged_in(one, user="scram", **options):
-    client, scram = one.client(), Scram(user, f"{user}-password")
+def logged_in(broker, user="scram", **options):
+    client, scram = broker.client(), Scram(user, f"{user}-password")
     begin(client, scram, **options)
     prove(client, scram)
     connack = client.expect(wire.CONNACK, reason=0)

@@ -15,10 +15,10 @@ pytestmark = pytest.mark.also_without_net_threads
 
 
 @contextlib.contextmanager
-def bystanders_of(one):
+def bystanders_of(broker):
     """Two clients that are connected before the `with` block and exchange a message after it."""
     topic = unique("bystander")
-    with one.connected(V311) as sender, one.connected() as receiver:
+    with broker.connected(V311) as sender, broker.connected() as receiver:
         receiver.subscribe((topic, 1))
         yield
         sender.publish(topic, b"served", 1)
@@ -116,9 +116,9 @@ def good_session():
             wire.unsubscribe(["s/#"], 4) + wire.disconnect(4, {"reason_string": "x"}))
 
 
-def send_and_drain(one, data):
+def send_and_drain(broker, data):
     """Sends `data` on a new connection, ends the output, and reads until the broker closes."""
-    with one.client() as client:
+    with broker.client() as client:
         try:
             client.send(data)
             client.socket.shutdown(socket.SHUT_WR)

@@ -297,14 +297,14 @@ def test_refused_is_over(broker, version, qos, answer):
 @pytest.mark.parametrize("qos, answer", [(1, wire.PUBACK), (2, wire.PUBREC)])
 def test_refused_by_member(broker, version, qos, answer):
     topic = unique("group")
-    with (broker.connected() as one, broker.connected() as two, broker.connected() as sender):
-        for member in (one, two):
+    with (broker.connected() as first, broker.connected() as second, broker.connected() as sender):
+        for member in (first, second):
             member.subscribe((f"$share/g/{topic}", qos))
         for n in (1, 2):
             sender.publish(topic, str(n), qos, n)
-        for member in (one, two):
+        for member in (first, second):
             member.send(wire.ack(answer, member.expect(wire.PUBLISH).packet_id, 0x80))
-        for member in (one, two):
+        for member in (first, second):
             member.expect_silence()
 
 
@@ -373,11 +373,12 @@ def test_replaced_without_loss(broker, version):
 
 @rule("[MQTT-3.10.4-6] many filters in one UNSUBSCRIBE end like one after the other", NEW)
 def test_unsubscribe_many(broker, version):
-    one, two = unique("one"), unique("two")
+    first, second = unique("one"), unique("two")
     with broker.connected() as client:
-        client.subscribe(one, two)
-        assert client.unsubscribe(one, unique("unknown"), two, one).codes == [0, 0x11, 0, 0x11]
-        for topic in (one, two):
+        client.subscribe(first, second)
+        assert client.unsubscribe(first, unique("unknown"), second, first).codes == [
+            0, 0x11, 0, 0x11]
+        for topic in (first, second):
             client.publish(topic, b"x", 1)
         client.expect_silence()
 

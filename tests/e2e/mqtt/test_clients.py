@@ -194,15 +194,15 @@ def test_paho_properties(broker, version):
 @rule("paho: No Local, Retain As Published and Retain Handling", NEW)
 def test_paho_options(broker, version):
     topic = unique("options")
-    with Paho(broker, version) as one, Paho(broker, version) as two:
-        one.publish(topic, "kept", 1, retain=True)
-        one.subscribe(topic, 1, noLocal=True, retainHandling=2)
-        two.subscribe(topic, 1, retainAsPublished=True, retainHandling=0)
-        assert two.take().payload == b"kept"
-        one.publish(topic, "new", 1, retain=True)
-        assert two.take().retain
-        two.publish(topic, "back", 1)
-        assert one.take().payload == b"back"
+    with Paho(broker, version) as first, Paho(broker, version) as second:
+        first.publish(topic, "kept", 1, retain=True)
+        first.subscribe(topic, 1, noLocal=True, retainHandling=2)
+        second.subscribe(topic, 1, retainAsPublished=True, retainHandling=0)
+        assert second.take().payload == b"kept"
+        first.publish(topic, "new", 1, retain=True)
+        assert second.take().retain
+        second.publish(topic, "back", 1)
+        assert first.take().payload == b"back"
 
 
 @rule("200 clients at once each receive from their neighbour")

@@ -90,13 +90,14 @@ def test_refused_while_it_waits(daemon):
 @rule("[MQTT-3.1.3-6, MQTT311-3.1.3-6] an empty client id with a clean session is given one by the "
       "server")
 def test_empty_id(broker, version):
-    with Client(broker.port, version) as one, Client(broker.port, version) as two:
-        first, second = one.connect(""), two.connect("")
+    with Client(broker.port, version) as first_client, \
+            Client(broker.port, version) as second_client:
+        first, second = first_client.connect(""), second_client.connect("")
         if version == V5:
             assert first.props["assigned_client_id"] != second.props["assigned_client_id"]
             assert len(first.props["assigned_client_id"]) > 0
-        one.ping()
-        two.ping()
+        first_client.ping()
+        second_client.ping()
 
 
 @rule("[MQTT311-3.1.3-8, -9, 3.2.2-4, -5] an empty client id that wants to keep its session is "

@@ -79,8 +79,8 @@ def test_full_broker(daemon, version):
         client.drop()
 
 
-def send_and_close(one, *packets):
-    client = Client(one.port)
+def send_and_close(broker, *packets):
+    client = Client(broker.port)
     client.send(b"".join(packets))
     client.drop()
 

@@ -17,24 +17,24 @@ def guarded(daemon, tmp_path, *options):
     return daemon(f"--auth.password_file={path}", "--auth.anonymous=false", *options)
 
 
-def attempt(one, version, password, reason, address="127.0.0.1"):
-    with Client(one.port, version, source=address) as client:
+def attempt(broker, version, password, reason, address="127.0.0.1"):
+    with Client(broker.port, version, source=address) as client:
         client.connect(user="user", password=password, reason=reason)
 
 
-def decided(one):
+def decided(broker):
     """Returns how many logins were found wrong, or were refused without a check."""
-    status = one.ask("status")
+    status = broker.ask("status")
     return status["logins_failed"] + status["logins_throttled"]
 
 
-def guess(one, version):
+def guess(broker, version):
     """Sends a new wrong password from a new client, and returns that client when the broker has
     decided. The response may come later."""
-    number = decided(one)
-    client = one.client(version)
+    number = decided(broker)
+    client = broker.client(version)
     client.send(wire.connect(unique("guess"), version, user="user", password=f"wrong {number}"))
-    wait_until(lambda: decided(one) > number, "the broker to decide", one.text)
+    wait_until(lambda: decided(broker) > number, "the broker to decide", broker.text)
     return client
 
 

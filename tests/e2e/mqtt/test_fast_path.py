@@ -29,8 +29,8 @@ def start(daemon, request):
                                    "--threads.net_always=true", *options)
 
 
-def fast_count(one):
-    return value(metrics(one), "tandemq_fast_path_messages_total")
+def fast_count(broker):
+    return value(metrics(broker), "tandemq_fast_path_messages_total")
 
 
 def burst(publisher, topic, count=BURST):
@@ -38,22 +38,22 @@ def burst(publisher, topic, count=BURST):
     publisher.ping()
 
 
-def warm_up(one, publisher, topic, *receivers):
+def warm_up(broker, publisher, topic, *receivers):
     """Publishes until the fast path is in use. A receiver is a client and the topic it sees."""
-    before = fast_count(one)
+    before = fast_count(broker)
 
     def is_fast():
         burst(publisher, topic)
         for receiver, seen in receivers:
             for _ in range(BURST):
                 receiver.expect(wire.PUBLISH, topic=seen, payload="x")
-        return fast_count(one) > before
+        return fast_count(broker) > before
 
     wait_until(is_fast, "the fast path to be in use")
 
 
-def subscriber(one, topic, version=wire.V5, qos=0, **options):
-    client = one.connected(version, **options)
+def subscriber(broker, topic, version=wire.V5, qos=0, **options):
+    client = broker.connected(version, **options)
     client.subscribe((topic, qos))
     return client
 
@@ -129,15 +129,15 @@ def test_new_access_rules_hold_for_the_next_message(start):
 
 def test_mount_points_versions_and_identifiers_are_those_of_each_client(start):
     port = free_port()
-    one = start(f"--listener=mqtt://127.0.0.1:{port}?mount_point=hall/")
+    broker = start(f"--listener=mqtt://127.0.0.1:{port}?mount_point=hall/")
     publisher, mounted = Client(port, wire.V311), Client(port)
     publisher.connect()
     mounted.connect()
     mounted.subscribe("t", props={"subscription_id": 7})
-    old = subscriber(one, "hall/t", wire.V311)
-    warm_up(one, publisher, "t", (mounted, "t"), (old, "hall/t"))
+    old = subscriber(broker, "hall/t", wire.V311)
+    warm_up(broker, publisher, "t", (mounted, "t"), (old, "hall/t"))
     publisher.publish("hall/t", "deeper")  # The full topic is hall/hall/t.
-    warm_up(one, publisher, "t", (mounted, "t"), (old, "hall/t"))
+    warm_up(broker, publisher, "t", (mounted, "t"), (old, "hall/t"))
     publisher.publish("t", "last")
     assert mounted.take("last").props["subscription_id"] == [7]
     old.take("last")
@@ -191,14 +191,15 @@ def test_forwarded_messages_count_for_the_keep_alive(start):
 def acknowledged_burst(publisher, topic, qos, first=0):
     """Numbered messages in one write, with their handshakes."""
     ids = range(1, BURST + 1)
-    publisher.send(b"".join(wire.publish(topic, str(first + one - 1), qos=qos, packet_id=one,
-                                         version=publisher.version) for one in ids))
-    for one in ids:
-        publisher.expect(wire.PUBACK if qos == 1 else wire.PUBREC, packet_id=one)
+    publisher.send(b"".join(wire.publish(topic, str(first + packet_id - 1), qos=qos,
+                                         packet_id=packet_id, version=publisher.version)
+                            for packet_id in ids))
+    for packet_id in ids:
+        publisher.expect(wire.PUBACK if qos == 1 else wire.PUBREC, packet_id=packet_id)
     if qos == 2:
-        for one in ids:
-            publisher.send(wire.ack(wire.PUBREL, one))
-            publisher.expect(wire.PUBCOMP, packet_id=one)
+        for packet_id in ids:
+            publisher.send(wire.ack(wire.PUBREL, packet_id))
+            publisher.expect(wire.PUBCOMP, packet_id=packet_id)
 
 
 @VERSIONS

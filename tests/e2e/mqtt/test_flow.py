@@ -193,10 +193,10 @@ def test_large_connect(daemon, version):
 
 @rule("[MQTT-3.3.2-12] an alias can be set, used and reassigned", NEW)
 def test_client_alias(broker, version):
-    one, two = unique("a"), unique("b")
+    first, second = unique("a"), unique("b")
     with broker.connected() as receiver, broker.connected() as sender:
-        receiver.subscribe(one, two)
-        for topic, seen in [(one, one), ("", one), (two, two), ("", two)]:
+        receiver.subscribe(first, second)
+        for topic, seen in [(first, first), ("", first), (second, second), ("", second)]:
             sender.publish(topic, seen, 1, props={"topic_alias": 1})
             message = receiver.take(seen, topic=seen)
             assert "topic_alias" not in message.props

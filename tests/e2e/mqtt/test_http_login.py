@@ -20,14 +20,14 @@ from support.wire import V5
 UNAVAILABLE = {V5: 0x88}  # The older versions: return code 3.
 
 
-def answer_of(one, version, user, password, reason):
-    with one.client(version) as client:
+def answer_of(broker, version, user, password, reason):
+    with broker.client(version) as client:
         client.connect(user=user, password=password, reason=reason)
 
 
-def expect_unavailable(one, version):
+def expect_unavailable(broker, version):
     """Logs in as a sink, which gets its CONNACK at once. Other clients would be held."""
-    with one.client(version) as client:
+    with broker.client(version) as client:
         client.connect("$sink/test", user="ann", password="ann-password",
                        reason=UNAVAILABLE.get(version, 3))
 

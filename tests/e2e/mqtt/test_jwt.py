@@ -21,18 +21,19 @@ from support.tokens import ALGORITHMS, SECRET, Key, key_set, token_options, url6
 from support.wait import wait_until
 
 
-def refused(one, version, token, why, user=""):
+def refused(broker, version, token, why, user=""):
     """By CONNACK; the log says why, and never the token."""
-    said = one.text().count(why)
-    with one.client(version) as client:
+    said = broker.text().count(why)
+    with broker.client(version) as client:
         client.connect(user=user, password=token, reason=BAD_PASSWORD.get(version, 4))
         client.expect_closed()
-    wait_until(lambda: one.text().count(why) > said, f"{why!r} in the log", one.text)
-    assert not any(part and part in one.text() for part in token.split(".")), "a token in the log"
+    wait_until(lambda: broker.text().count(why) > said, f"{why!r} in the log", broker.text)
+    assert not any(part and part in broker.text() for part in token.split(".")), \
+        "a token in the log"
 
 
-def user_of(one, client):
-    rows = one.ask_rows("clients list")
+def user_of(broker, client):
+    rows = broker.ask_rows("clients list")
     return next(row["user"] for row in rows if row["client"] == client.client_id)
 
 

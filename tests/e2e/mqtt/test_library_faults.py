@@ -22,8 +22,8 @@ def segments(client):
     return DATA_SEGMENTS_IN.unpack(info)[0]
 
 
-def retain(one, payloads):
-    with one.connected() as publisher:
+def retain(broker, payloads):
+    with broker.connected() as publisher:
         for number, payload in enumerate(payloads, 1):
             publisher.send(wire.publish(f"burst/{number}", payload, 1, number, retain=True))
         for _ in payloads:

@@ -92,12 +92,12 @@ def test_large_backlog_on_a_slow_link(daemon, version, window):
 # --- a queue that is full
 
 
-def away(one, version, topic, name):
+def away(broker, version, topic, name):
     options = {"clean": False, **({"props": KEEP} if version == V5 else {})}
-    client = one.connected(version, name, **options)
+    client = broker.connected(version, name, **options)
     client.subscribe((topic, 1))
     client.disconnect()
-    return lambda: one.connected(version, name, **options)
+    return lambda: broker.connected(version, name, **options)
 
 
 def filled(daemon, version, policy, *more):
@@ -110,7 +110,7 @@ def filled(daemon, version, policy, *more):
 @rule("queue_full = reject: the publisher is told, and the queue keeps what it has", NEW)
 @pytest.mark.parametrize("qos", [1, 2])
 def test_full_reject(daemon, version, qos):
-    one, topic, back, sender = filled(daemon, version, "reject")
+    broker, topic, back, sender = filled(daemon, version, "reject")
     reasons = [sender.publish(topic, str(n), qos, n + 1).reason for n in range(5)]
     assert reasons == [0, 0, 0, 0x97, 0x97]
     with back() as receiver:
@@ -120,7 +120,7 @@ def test_full_reject(daemon, version, qos):
         assert sender.publish(topic, b"again", qos, 9).reason == 0, "there is room again"
         receiver.take("again")
         receiver.expect_silence()
-    assert dropped(one) == {"queue_full": 2}
+    assert dropped(broker) == {"queue_full": 2}
 
 
 @rule("queue_full = reject: nobody gets a message that is refused", NEW)
@@ -135,12 +135,12 @@ def test_full_reject_all_or_nothing(daemon, version):
         other.expect_silence()
 
 
-def blocks(one, version, topic, back, sender, qos):
+def blocks(broker, version, topic, back, sender, qos):
     for n in range(3):
         sender.publish(topic, str(n), qos, n + 1)
     sender.send(wire.publish(topic, b"3", qos, 4, version=version) +
                 wire.publish(topic, b"4", qos, 5, version=version))
-    wait_until(lambda: one.ask("clients show", client=sender.client_id)["blocked"],
+    wait_until(lambda: broker.ask("clients show", client=sender.client_id)["blocked"],
                "the publisher to be blocked")
     with back() as receiver:
         for n in range(5):
@@ -149,26 +149,26 @@ def blocks(one, version, topic, back, sender, qos):
         assert [(answer.packet_id, answer.reason) for answer in answers] == [(4, 0), (5, 0)]
         receiver.expect_silence()
     sender.ping()
-    assert dropped(one) == {}
+    assert dropped(broker) == {}
 
 
 @rule("queue_full = reject: a publisher that cannot be told waits", OLD)
 @pytest.mark.parametrize("qos", [1, 2])
 def test_full_reject_old(daemon, version, qos):
-    one, topic, back, sender = filled(daemon, version, "reject")
-    blocks(one, version, topic, back, sender, qos)
+    broker, topic, back, sender = filled(daemon, version, "reject")
+    blocks(broker, version, topic, back, sender, qos)
 
 
 @rule("queue_full = block: the publisher waits until there is room, and nothing is lost")
 @pytest.mark.parametrize("qos", [1, 2])
 def test_full_block(daemon, version, qos):
-    one, topic, back, sender = filled(daemon, version, "block")
-    blocks(one, version, topic, back, sender, qos)
+    broker, topic, back, sender = filled(daemon, version, "block")
+    blocks(broker, version, topic, back, sender, qos)
 
 
 @rule("queue_full = block: after limits.block_timeout_ms the publisher is disconnected")
 def test_full_block_bounded(daemon, version):
-    one, topic, back, sender = filled(daemon, version, "block", "--limits.block_timeout_ms=300")
+    broker, topic, back, sender = filled(daemon, version, "block", "--limits.block_timeout_ms=300")
     for n in range(3):
         sender.publish(topic, str(n), 1, n + 1)
     started = time.monotonic()
@@ -183,13 +183,13 @@ def test_full_block_bounded(daemon, version):
 
 @rule("queue_full = drop_oldest: the newest messages stay")
 def test_full_drop_oldest(daemon, version):
-    one, topic, back, sender = filled(daemon, version, "drop_oldest")
+    broker, topic, back, sender = filled(daemon, version, "drop_oldest")
     assert [sender.publish(topic, str(n), 1, n + 1).reason for n in range(5)] == [0] * 5
     with back() as receiver:
         for n in range(2, 5):
             receiver.take(str(n))
         receiver.expect_silence()
-    assert dropped(one) == {"queue_full": 2}
+    assert dropped(broker) == {"queue_full": 2}
 
 
 @rule("queue_full = drop_newest: the oldest messages stay, others get all, no publisher waits")
@@ -239,16 +239,16 @@ def test_dead_letters(daemon, version):
 
 @rule("a dead letter that finds no room makes no dead letter")
 def test_dead_letters_end(daemon, version):
-    one, topic, back, sender = filled(daemon, version, "drop_oldest",
-                                      "--mqtt.dead_letter_topic=dead")
-    reader = away(one, version, "dead/#", unique("reader"))
+    broker, topic, back, sender = filled(daemon, version, "drop_oldest",
+                                         "--mqtt.dead_letter_topic=dead")
+    reader = away(broker, version, "dead/#", unique("reader"))
     for n in range(20):
         sender.publish(topic, str(n), 1, n + 1)
     with reader() as watcher:
         for n in range(14, 17):
             watcher.take(str(n), topic=f"dead/queue_full/{topic}")
         watcher.expect_silence()
-    assert dropped(one) == {"queue_full": 17 + 14}
+    assert dropped(broker) == {"queue_full": 17 + 14}
 
 
 @rule("a message that expires in a queue is counted and becomes a dead letter", NEW)

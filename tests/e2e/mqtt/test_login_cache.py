@@ -26,8 +26,8 @@ def users_option(tmp_path):
     return f"--auth.password_file={path}"
 
 
-def hashes(one):
-    return one.ask("status")["logins"]["checked"]
+def hashes(broker):
+    return broker.ask("status")["logins"]["checked"]
 
 
 @pytest.mark.usefixtures("cache")

@@ -27,9 +27,9 @@ def publish(node, numbers):
     wait_until(is_in_tables, "the tables to be written", node.text)
 
 
-def verify(one):
-    one.await_equal()
-    done = one.primary.ctl("verify")
+def verify(pair):
+    pair.await_equal()
+    done = pair.primary.ctl("verify")
     assert done.returncode == 0, done.stdout + done.stderr
 
 

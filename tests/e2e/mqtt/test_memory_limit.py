@@ -31,7 +31,7 @@ def payload(number, size):
     return random.Random(number).randbytes(size)
 
 
-def fill_queues(one):
+def fill_queues(broker):
     """Publishes for absent clients. Returns the sizes of the messages in each queue."""
     rng = random.Random(seed())
     sizes, left = [], scaled(160 << 20, 1 << 30) // SESSIONS
@@ -40,10 +40,10 @@ def fill_queues(one):
         left -= sizes[-1]
 
     def fill(session):
-        away = one.connected(client_id=f"away-{session}", **PERSISTENT)
+        away = broker.connected(client_id=f"away-{session}", **PERSISTENT)
         away.subscribe((f"backlog/{session}", 1))
         away.disconnect()
-        with one.connected() as client:
+        with broker.connected() as client:
             for number in range(len(sizes) + WINDOW):
                 if number < len(sizes):
                     client.send(wire.publish(f"backlog/{session}", payload(number, sizes[number]),
@@ -55,9 +55,9 @@ def fill_queues(one):
     return sizes
 
 
-def empty_queues(one, sizes):
+def empty_queues(broker, sizes):
     def empty(session):
-        with one.connected(client_id=f"away-{session}", **PERSISTENT) as client:
+        with broker.connected(client_id=f"away-{session}", **PERSISTENT) as client:
             for number, size in enumerate(sizes):
                 assert client.take().payload == payload(number, size), number
             client.ping()
@@ -70,13 +70,13 @@ def in_parallel(work):
         list(pool.map(work, range(SESSIONS)))
 
 
-def assert_no_refusal(one):
-    assert "new clients are refused" not in one.text()
-    assert not dropped(one)
+def assert_no_refusal(broker):
+    assert "new clients are refused" not in broker.text()
+    assert not dropped(broker)
 
 
-def print_peak(what, one):
-    with open(f"/proc/{one.process.pid}/status", encoding="ascii") as status:
+def print_peak(what, broker):
+    with open(f"/proc/{broker.process.pid}/status", encoding="ascii") as status:
         peak = int(re.search(r"VmHWM:\s+(\d+)", status.read())[1])
     print(f"{what}: at most {peak >> 10} MB resident")
 

@@ -18,24 +18,24 @@ from support.wait import TIMEOUT_S
 TOPIC = "line/count"
 
 
-def start_publisher(one, port, version):
-    url = f"mqtt://{':'.join(one.login)}@127.0.0.1:{port}"
+def start_publisher(broker, port, version):
+    url = f"mqtt://{':'.join(broker.login)}@127.0.0.1:{port}"
     return subprocess.Popen(
         ["node", SUPPORT / "qos2_publisher.js", url, str(version), TOPIC],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE,
         env={**os.environ, "NODE_PATH": str(ROOT / "src/admin/console/node_modules")})
 
 
-def join_archive(one):
-    return one.connected(wire.V311, "archive", clean=False)
+def join_archive(broker):
+    return broker.connected(wire.V311, "archive", clean=False)
 
 
-def watch_until_crash(one, count):
+def watch_until_crash(broker, count):
     """Kills the daemon after `count` messages, and returns the numbers received with QoS 0."""
-    with one.connected() as watcher:
+    with broker.connected() as watcher:
         watcher.subscribe(TOPIC)
         packets = [watcher.take() for _ in range(count)]
-        one.kill()
+        broker.kill()
         packets += iter(watcher.receive, None)
     return [int(packet.payload) for packet in packets]
 

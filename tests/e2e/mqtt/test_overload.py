@@ -26,32 +26,32 @@ def code(version, reason):
     return reason if version == V5 else 3
 
 
-def opened(one, version, source, port=None):
-    return Client(port or one.port, version, source=source, login=one.login)
+def opened(broker, version, source, port=None):
+    return Client(port or broker.port, version, source=source, login=broker.login)
 
 
-def joined(one, version, source, port=None, **options):
-    client = opened(one, version, source, port)
+def joined(broker, version, source, port=None, **options):
+    client = opened(broker, version, source, port)
     client.connect(**options)
     return client
 
 
-def refused(one, version, source, reason, port=None, **options):
-    with opened(one, version, source, port) as client:
+def refused(broker, version, source, reason, port=None, **options):
+    with opened(broker, version, source, port) as client:
         client.connect(reason=code(version, reason), **options)
         client.expect_closed()
 
 
-def await_connections(one, count):
-    wait_until(lambda: one.ask("status")["connections"] == count, f"{count} connections")
+def await_connections(broker, count):
+    wait_until(lambda: broker.ask("status")["connections"] == count, f"{count} connections")
 
 
-def throttled(one, client):
-    return one.ask("clients show", client=client.client_id)["throttled"]
+def throttled(broker, client):
+    return broker.ask("clients show", client=client.client_id)["throttled"]
 
 
-def hits(one, limit):
-    family = metrics(one)["tandemq_limit_hits_total"]
+def hits(broker, limit):
+    family = metrics(broker)["tandemq_limit_hits_total"]
     return family.samples[("", (("limit", limit), ))]
 
 
@@ -127,17 +127,17 @@ def test_connections_per_user(daemon, tmp_path, version):
 @rule("limits.max_connections: more are refused and counted, but a client that is connected gets "
       "in")
 def test_max_connections(daemon, version):
-    one = daemon(ANY_PORT, "--limits.max_connections=2")
-    await_no_connections(one)
-    two = [joined(one, version, HERE, client_id=name) for name in ("frozen", "other")]
-    refused(one, version, THERE, 0x97)
-    assert hits(one, "max_connections") == 1
-    assert one.ask("status")["connections_max"] == 2
-    one.await_text("Was refused: limits.max_connections is reached")
-    with joined(one, version, THERE, client_id="frozen") as back:
+    broker = daemon(ANY_PORT, "--limits.max_connections=2")
+    await_no_connections(broker)
+    two = [joined(broker, version, HERE, client_id=name) for name in ("frozen", "other")]
+    refused(broker, version, THERE, 0x97)
+    assert hits(broker, "max_connections") == 1
+    assert broker.ask("status")["connections_max"] == 2
+    broker.await_text("Was refused: limits.max_connections is reached")
+    with joined(broker, version, THERE, client_id="frozen") as back:
         two[0].expect_refusal(0x8E)
         back.ping()
-        refused(one, version, THERE, 0x97)
+        refused(broker, version, THERE, 0x97)
     two[1].disconnect()
 
 
@@ -304,8 +304,8 @@ class Publisher(threading.Thread):
         assert self.failure is None, self.failure
 
 
-def pressure(one):
-    return one.ask("status")["memory"]["pressure"]
+def pressure(broker):
+    return broker.ask("status")["memory"]["pressure"]
 
 
 @rule("memory.max_bytes: the heaviest publisher waits, then nobody is let in; nothing is lost")

@@ -38,17 +38,17 @@ class Entry:
 
     def __init__(self, daemon, *options, query=""):
         self.port = free_port()
-        self.one = daemon(f"--listener=mqtt://127.0.0.1:{self.port}?proxy={SOURCE}{query}",
-                          ANY_PORT, *options)
+        self.broker = daemon(f"--listener=mqtt://127.0.0.1:{self.port}?proxy={SOURCE}{query}",
+                             ANY_PORT, *options)
 
     def refused(self, reason):
-        return value(metrics(self.one), "tandemq_proxy_refused_total", reason=reason)
+        return value(metrics(self.broker), "tandemq_proxy_refused_total", reason=reason)
 
     def await_refused(self, reason, count):
-        wait_until(lambda: self.refused(reason) == count, f"{count} refusals", self.one.text)
+        wait_until(lambda: self.refused(reason) == count, f"{count} refusals", self.broker.text)
 
     def client(self, name):
-        return self.one.ask("clients show", client=name)
+        return self.broker.ask("clients show", client=name)
 
 
 @pytest.mark.parametrize("send", ["send-proxy", "send-proxy-v2"])
@@ -101,10 +101,10 @@ def test_the_certificate_that_haproxy_has_verified_names_the_user(daemon, tmp_pa
 def test_health_checks_of_haproxy_are_welcome(daemon, tmp_path, send):
     entry = Entry(daemon)
     with Haproxy(tmp_path, entry.port, f"{send} check inter 50ms"):
-        wait_until(lambda: value(metrics(entry.one), "tandemq_connections_opened_total") >= 3,
+        wait_until(lambda: value(metrics(entry.broker), "tandemq_connections_opened_total") >= 3,
                    "three health checks")
     assert entry.refused("header") == 0
-    assert f"connection from {SOURCE}:" not in entry.one.text()  # Closed before CONNECT.
+    assert f"connection from {SOURCE}:" not in entry.broker.text()  # Closed before CONNECT.
 
 
 def test_a_client_from_elsewhere_is_none_of_this_machine_though_its_proxy_is(daemon):
@@ -124,7 +124,7 @@ def test_who_comes_from_elsewhere_is_refused_whatever_it_says(daemon):
         with proxied(entry.port, header, "127.0.0.1") as stranger:
             stranger.expect_closed()
     entry.await_refused("untrusted", 3)
-    entry.one.await_text("only the addresses of its parameter 'proxy' may connect")
+    entry.broker.await_text("only the addresses of its parameter 'proxy' may connect")
 
 
 @pytest.mark.parametrize("header", [
@@ -137,7 +137,7 @@ def test_what_is_no_header_ends_the_connection(daemon, header):
     with proxied(entry.port, header) as client:
         client.expect_closed()
     entry.await_refused("header", 1)
-    entry.one.await_text(f"no PROXY header from {SOURCE}:")
+    entry.broker.await_text(f"no PROXY header from {SOURCE}:")
 
 
 def test_a_header_that_is_cut_or_late_ends_the_connection(daemon):

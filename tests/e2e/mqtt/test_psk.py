@@ -26,8 +26,8 @@ class PskListener:
     def __init__(self, daemon, directory, query="", *options):
         self.port, self.keys = free_port(), directory / "keys"
         self.write(f"sensor:{KEY}")
-        self.one = daemon(f"--listener=mqtts://127.0.0.1:{self.port}?psk={self.keys}{query}",
-                          ANY_PORT, *options)
+        self.broker = daemon(f"--listener=mqtts://127.0.0.1:{self.port}?psk={self.keys}{query}",
+                             ANY_PORT, *options)
 
     def write(self, *lines):
         self.keys.write_text("\n".join(lines) + "\n")
@@ -38,7 +38,7 @@ class PskListener:
                        "-m", "x", *words)
 
     def users(self):
-        return [row["user"] for row in self.one.ask_rows("clients list")]
+        return [row["user"] for row in self.broker.ask_rows("clients list")]
 
 
 @pytest.fixture
@@ -50,7 +50,7 @@ def listener(daemon, tmp_path):
 def test_a_client_with_a_shared_key_is_who_the_key_belongs_to(listener, version):
     """Since 2.0.12, Mosquitto's clients use a shared key only with TLS 1.2."""
     topic = unique("tools")
-    add_rules(listener.one, f"user sensor\ntopic readwrite {topic}")
+    add_rules(listener.broker, f"user sensor\ntopic readwrite {topic}")
     sub = Sub(At(listener.port), wire.V5, "--psk", KEY, "--psk-identity", "sensor", "--tls-version",
               "tlsv1.2", "-t", topic, "-q", 1, "-C", 1)
     assert listener.users() == ["sensor"]
@@ -58,7 +58,7 @@ def test_a_client_with_a_shared_key_is_who_the_key_belongs_to(listener, version)
     s_client(listener.port, "-psk", KEY, "-psk_identity", "sensor", version, "-ign_eof",
              sends=packets)
     assert sub.lines() == ["hidden"]
-    assert handshakes(listener.one)["full"] >= 2 and handshakes(listener.one)["resumed"] == 0
+    assert handshakes(listener.broker)["full"] >= 2 and handshakes(listener.broker)["resumed"] == 0
 
 
 @VERSIONS
@@ -66,8 +66,8 @@ def test_a_wrong_key_and_an_unknown_identity_get_no_entry(listener, version):
     for key, identity in ((OTHER, "sensor"), (KEY, "nobody"), (KEY, "sensors")):
         said = s_client(listener.port, "-psk", key, "-psk_identity", identity, version)
         assert "alert" in said, (key, identity)
-    wait_until(lambda: handshakes(listener.one)["failed"] == 3, "three failed handshakes")
-    assert handshakes(listener.one)["full"] == 0
+    wait_until(lambda: handshakes(listener.broker)["failed"] == 3, "three failed handshakes")
+    assert handshakes(listener.broker)["full"] == 0
     assert listener.pub().returncode == 0
 
 
@@ -90,7 +90,7 @@ def test_the_identity_counts_whatever_user_name_stands_beside_it(listener):
 def test_with_user_from_none_the_key_only_opens_the_door(daemon, tmp_path):
     listener = PskListener(daemon, tmp_path, "&user_from=none")
     assert listener.pub().returncode != 0
-    assert handshakes(listener.one)["full"] == 1
+    assert handshakes(listener.broker)["full"] == 1
 
 
 @VERSIONS
@@ -109,22 +109,22 @@ def test_a_hint_and_a_certificate_beside_the_keys(daemon, tmp_path, version):
     done = tls_pub(listener.port, "--cafile", authority.pem, "-t", "t", "-m", "x")
     assert done.returncode != 0 and "not authori" in done.stderr.lower()
     # The identity was offered, but not with its key: nobody is taken for its owner.
-    failed = handshakes(listener.one)["failed"]
+    failed = handshakes(listener.broker)["failed"]
     assert "alert" in s_client(listener.port, "-psk", OTHER, "-psk_identity", "sensor", version,
                                *(("-cipher", "PSK") if version == "-tls1_2" else ()))
-    wait_until(lambda: handshakes(listener.one)["failed"] == failed + 1,
+    wait_until(lambda: handshakes(listener.broker)["failed"] == failed + 1,
                "one more failed handshake")
 
 
 def test_keys_are_read_again(listener):
     assert listener.pub(OTHER, "new").returncode != 0
     listener.write(f"new:{OTHER}")
-    listener.one.process.send_signal(signal.SIGHUP)
-    listener.one.await_text("certificates were read again")
+    listener.broker.process.send_signal(signal.SIGHUP)
+    listener.broker.await_text("certificates were read again")
     wait_until(lambda: listener.pub(OTHER, "new").returncode == 0, "the new key to be accepted")
     assert listener.pub().returncode != 0
     listener.write("new:zz")
-    ctl = ctl_of(listener.one)
+    ctl = ctl_of(listener.broker)
     assert "line 1: the key of 'new': expected 2 to 128 hexadecimal digits" in \
         ctl.refused("config", "reload")
     assert listener.pub(OTHER, "new").returncode == 0

@@ -16,10 +16,10 @@ pytestmark = pytest.mark.also_without_net_threads
 ROOM = 20
 
 
-def forget(one, version, name):
+def forget(broker, version, name):
     """A persistent session that wants everything and stays away."""
     options = {"props": {"session_expiry": 100000}} if version == V5 else {}
-    with one.connected(version, name, clean=False, **options) as client:
+    with broker.connected(version, name, clean=False, **options) as client:
         client.subscribe(("#", 1))
         client.disconnect()
 

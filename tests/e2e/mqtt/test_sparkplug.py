@@ -28,8 +28,8 @@ def test_the_view_of_the_host_equals_the_truth(pair, daemon, kind, late_s, grace
     nodes = living + doomed
 
     def start(stations):
-        for one in stations:
-            one.is_running = True
+        for edge in stations:
+            edge.is_running = True
         plant.until(lambda: all(station.is_subscribed for station in stations),
                     "the nodes to return")
 
@@ -40,14 +40,14 @@ def test_the_view_of_the_host_equals_the_truth(pair, daemon, kind, late_s, grace
     with Plant(kind, pair, daemon, f"--mqtt.will_grace_s={grace_s}") as plant:
         host = plant.add(Host(wire.V5 if kind == SWITCHOVER else wire.V311))
         start_host()
-        for one in nodes:
-            plant.add(one)
+        for edge in nodes:
+            plant.add(edge)
         host.await_view(nodes)
         plant.await_sync()
 
         plant.outage([host, *nodes])
-        for one in quiet + slow:
-            one.change()
+        for edge in quiet + slow:
+            edge.change()
         if late_s:
             start([buffering, *quiet])
             plant.play(late_s)
@@ -63,14 +63,14 @@ def test_the_view_of_the_host_equals_the_truth(pair, daemon, kind, late_s, grace
                     "all buffered values", lambda: host.history["buffering"])
 
         # The host accepts later data and deaths only if it has seen the latest births.
-        for one in living:
-            one.change()
+        for edge in living:
+            edge.change()
         host.await_view(nodes)
-        for one in living:
-            one.die()
+        for edge in living:
+            edge.die()
         host.await_view(nodes)
-        for one in living:
-            assert one.rebirth_requests <= (1 if late_s and not one.watches else 0), one.name
+        for edge in living:
+            assert edge.rebirth_requests <= (1 if late_s and not edge.watches else 0), edge.name
 
 
 def test_the_operator_sees_which_nodes_are_back_after_a_takeover(pair, daemon):

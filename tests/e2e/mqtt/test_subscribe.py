@@ -105,12 +105,12 @@ def test_unsuback_codes(broker, version):
 @rule("[MQTT-3.8.3-3] No Local keeps a client's own messages away", NEW)
 def test_no_local(broker, version):
     topic = unique("nolocal")
-    with broker.connected() as one, broker.connected() as two:
-        one.subscribe((topic, 1 | NO_LOCAL))
-        two.subscribe((topic, 1 | NO_LOCAL))
-        one.publish(topic, b"x", 1)
-        two.take("x")
-        one.expect_silence()
+    with broker.connected() as first, broker.connected() as second:
+        first.subscribe((topic, 1 | NO_LOCAL))
+        second.subscribe((topic, 1 | NO_LOCAL))
+        first.publish(topic, b"x", 1)
+        second.take("x")
+        first.expect_silence()
 
 
 @rule("[MQTT-3.3.1-13] Retain As Published keeps the RETAIN flag, otherwise it is cleared", NEW)
@@ -214,13 +214,13 @@ def test_shared(broker, version, qos):
 @rule("groups of different names each get every message")
 def test_two_groups(broker, version):
     topic = unique("groups")
-    with (broker.connected(version) as one, broker.connected(version) as two,
+    with (broker.connected(version) as first, broker.connected(version) as second,
           broker.connected(version) as sender):
-        one.subscribe(f"$share/first/{topic}/#")
-        two.subscribe(f"$share/second/{topic}/+")
+        first.subscribe(f"$share/first/{topic}/#")
+        second.subscribe(f"$share/second/{topic}/+")
         sender.publish(f"{topic}/x", b"x", 1)
-        one.take("x")
-        two.take("x")
+        first.take("x")
+        second.take("x")
 
 
 @rule("a message that a leaving member did not acknowledge goes to another")
@@ -260,14 +260,14 @@ def test_shared_retained(broker, version):
 @rule("UNSUBSCRIBE leaves the group")
 def test_shared_unsubscribe(broker, version):
     topic = unique("quit")
-    with broker.connected(version) as one, broker.connected(version) as two:
-        for client in (one, two):
+    with broker.connected(version) as first, broker.connected(version) as second:
+        for client in (first, second):
             client.subscribe((f"$share/g/{topic}", 1))
-        one.unsubscribe(f"$share/g/{topic}")
+        first.unsubscribe(f"$share/g/{topic}")
         for n in range(3):
-            one.publish(topic, str(n), 1)
-            two.take(str(n))
-        one.expect_silence()
+            first.publish(topic, str(n), 1)
+            second.take(str(n))
+        first.expect_silence()
 
 
 def test_a_slow_subscriber_gets_retained_messages_that_exceed_its_outbox(daemon):

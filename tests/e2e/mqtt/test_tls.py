@@ -46,9 +46,9 @@ def shown(port):
     return hashlib.sha256(der).hexdigest()
 
 
-def await_handshakes(one, full=0, resumed=0, failed=0):
+def await_handshakes(broker, full=0, resumed=0, failed=0):
     wanted = {"full": full, "resumed": resumed, "failed": failed}
-    wait_until(lambda: handshakes(one) == wanted, wanted, lambda: handshakes(one))
+    wait_until(lambda: handshakes(broker) == wanted, wanted, lambda: handshakes(broker))
 
 
 def expect_no_entry(listener, certificate=None):

@@ -7,9 +7,9 @@ from support import wire
 PERSISTENT = {"clean": False, "props": {"session_expiry": 3600}}
 
 
-def publish_many(one, topics, **options):
+def publish_many(broker, topics, **options):
     """Publishes with QoS 1, in windows. The payload of each message is its number."""
-    with one.connected() as publisher:
+    with broker.connected() as publisher:
         for first in range(0, len(topics), 50):
             numbers = range(first, min(first + 50, len(topics)))
             for n in numbers:
@@ -22,13 +22,13 @@ def take_numbers(client, count):
     return [int(client.take().payload) for _ in range(count)]
 
 
-def crash(one):
-    one.kill()
-    one.launch()
+def crash(broker):
+    broker.kill()
+    broker.launch()
 
 
-def switchover(one):
-    one.switch_over(one.primary)
+def switchover(pair):
+    pair.switch_over(pair.primary)
 
 
 @pytest.mark.parametrize("change_primary", [switchover, crash])

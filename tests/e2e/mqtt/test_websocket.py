@@ -126,20 +126,20 @@ def test_paho(served, version, qos, scheme):
 @pytest.mark.once
 def test_all_meet(served, version):
     topic = unique("meet")
-    with served.client(version) as one, served.tls_client(version) as two, \
+    with served.client(version) as first, served.tls_client(version) as second, \
             served.daemon.client(version) as three:
-        for client in (one, two, three):
+        for client in (first, second, three):
             client.connect()
             client.subscribe((topic, 1))
         with served.connected(version) as sender:
             sender.publish(topic, b"hello" * 10_000, 1)
-        for client in (one, two, three):
+        for client in (first, second, three):
             client.take(payload=b"hello" * 10_000)
         ctl = ctl_of(served.daemon)
-        shown = [ctl.record("clients", "show", client.client_id) for client in (one, two)]
+        shown = [ctl.record("clients", "show", client.client_id) for client in (first, second)]
         assert [row["listener"].split("?")[0] for row in shown] == [
             f"ws://127.0.0.1:{served.ws}", f"wss://127.0.0.1:{served.wss}/mqtt"]
-        mine = one.socket.plain.getsockname()[1]
+        mine = first.socket.plain.getsockname()[1]
         assert shown[0]["address"] == f"127.0.0.1:{mine}"
 
 

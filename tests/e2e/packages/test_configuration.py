@@ -16,8 +16,8 @@ ACL, USERS = f"{SETTINGS}/acl", f"{SETTINGS}/passwd"
 STRICT_RULES = "user line4\ntopic readwrite hall/3/#\n"
 
 
-def await_same(path, one, other):
-    wait_until(lambda: one.run("cat", path) == other.call("cat", path).stdout,
+def await_same(path, machine, other):
+    wait_until(lambda: machine.run("cat", path) == other.call("cat", path).stdout,
                f"{path} to be the same", other.text)
 
 

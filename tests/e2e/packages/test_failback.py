@@ -34,8 +34,8 @@ class TwoSites(Booted):
         return self.rng.choice(self.hosts)
 
 
-def status_of(one):
-    return json.loads(one.call("tandemqctl", "--json", "status").stdout or "{}")
+def status_of(machine):
+    return json.loads(machine.call("tandemqctl", "--json", "status").stdout or "{}")
 
 
 def lose_site(a, b, far):
@@ -49,16 +49,17 @@ def lose_site(a, b, far):
 
 
 def bring_back(a, b, far):
-    for one in (a, b):
-        one.boot()
-    for one in (a, b, far):
-        wait_until(lambda one=one: "Two sites have a primary"
-                   in one.call("tandemqctl", "health").stdout,
-                   f"{one.host} to report two sites", one.text)
-        assert one.call("tandemqctl", "health").returncode == 1
-        assert "the other site also has a primary" in one.run("tandemqctl", "status")
-        wait_until(lambda one=one: "two_primary_sites" in one.run("tandemqctl", "--json", "problems"),
-                   f"a problem on {one.host}", one.text)
+    for machine in (a, b):
+        machine.boot()
+    for machine in (a, b, far):
+        wait_until(lambda machine=machine: "Two sites have a primary"
+                   in machine.call("tandemqctl", "health").stdout,
+                   f"{machine.host} to report two sites", machine.text)
+        assert machine.call("tandemqctl", "health").returncode == 1
+        assert "the other site also has a primary" in machine.run("tandemqctl", "status")
+        wait_until(lambda machine=machine: "two_primary_sites"
+                   in machine.run("tandemqctl", "--json", "problems"),
+                   f"a problem on {machine.host}", machine.text)
 
 
 def check_follow_refusals(a):
@@ -103,9 +104,9 @@ async def go_home(load, far, title):
 def check_home(a, b, far):
     assert a.network.holders() == ["a"]
     assert [status_of(node)["role"] for node in (a, b, far)] == ["primary", "standby", "standby"]
-    for one in (a, b, far):
-        wait_until(lambda one=one: one.call("tandemqctl", "health").returncode == 0,
-                   f"{one.host} to be healthy", one.text)
+    for machine in (a, b, far):
+        wait_until(lambda machine=machine: machine.call("tandemqctl", "health").returncode == 0,
+                   f"{machine.host} to be healthy", machine.text)
     assert far.run("tandemqctl", "--json", "diverged", "list") == ""
     assert all("Unchanged" in node.run("tandemqctl", "site", "switchover") for node in (a, b))
 

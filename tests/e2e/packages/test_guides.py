@@ -30,12 +30,12 @@ def accepts(authority, host, name):
     return True
 
 
-async def type_command(load, one, command):
+async def type_command(load, machine, command):
     await load.serving()
     load.ledger.forget_gaps()
-    said = await asyncio.to_thread(one.run, "sh", "-c", f"cd /root && {command}")
+    said = await asyncio.to_thread(machine.run, "sh", "-c", f"cd /root && {command}")
     await load.serving()
-    print(f"{load.ledger.gap_ns / 1e9:5.2f} s  {one.host}# {command}")
+    print(f"{load.ledger.gap_ns / 1e9:5.2f} s  {machine.host}# {command}")
     return said
 
 
@@ -56,9 +56,9 @@ async def follow_guides(pair, company):
     address_change = commands_under("network", "Change the virtual IP address")
     for name, command in address_change + commands_of("tls"):
         await load.serving()
-        one = pair.nodes[name]
+        node = pair.nodes[name]
         if "vip delete" in command and pair.host == VIP:
-            refused = await asyncio.to_thread(one.call, "sh", "-c", command)
+            refused = await asyncio.to_thread(node.call, "sh", "-c", command)
             assert refused.returncode == 1 and "still use" in refused.stderr, refused.stderr
             assert await asyncio.to_thread(accepts, own_ca, NEW_VIP, NEW_VIP)
             pair.host = NEW_VIP
@@ -66,9 +66,9 @@ async def follow_guides(pair, company):
                 if peer.transport:
                     peer.transport.close()
             await load.serving()
-            await load.until(lambda: not json.loads(one.run(
+            await load.until(lambda: not json.loads(node.run(
                 "tandemqctl", "--json", "vip", "list").splitlines()[0])["connections"], "the move")
-        await type_command(load, one, command)
+        await type_command(load, node, command)
         if "mqtt.example.com" in command:
             assert await asyncio.to_thread(accepts, own_ca, NEW_VIP, "mqtt.example.com")
     await load.settle()
@@ -150,13 +150,13 @@ def test_gateway_addresses_and_witness_change_under_load(machines):
 
 def test_a_new_machine_gets_all_virtual_addresses(machines):
     a, b = machines("a", "b")
-    for one in (a, b):
-        one.install()
+    for machine in (a, b):
+        machine.install()
     pair_up(a, b)
     assert "already" in a.call("tandemqctl", "vip", "add", "192.0.2.2").stderr
-    for one in (a, b):  # The primary first, which costs a second switchover.
-        said = one.run("tandemqctl", "vip", "add", NEW_VIP)
-        if one is a:
+    for machine in (a, b):  # The primary first, which costs a second switchover.
+        said = machine.run("tandemqctl", "vip", "add", NEW_VIP)
+        if machine is a:
             assert b.call("tandemqctl", "switchover").returncode == 0
             wait_until(lambda: "lacks an address" in a.call("tandemqctl", "status").stdout,
                        "the verdict", a.text)
@@ -168,5 +168,6 @@ def test_a_new_machine_gets_all_virtual_addresses(machines):
         new.run("tandemqctl", *join)
         assert create.wait(TIMEOUT_S) == 0
     wait_until(lambda: a.call("tandemqctl", "switchover").returncode == 0, "a switchover", a.text)
-    wait_until(lambda: all(f"{one}/24" in new.run("ip", "address") for one in (VIP, NEW_VIP)),
+    wait_until(lambda: all(f"{address}/24" in new.run("ip", "address")
+                           for address in (VIP, NEW_VIP)),
                "both addresses", new.text)

@@ -63,8 +63,9 @@ def test_an_image_is_small_and_has_the_right_digests_and_tags(images, name):
     image = images[name]
     assert image.file.stat().st_size <= SIZES_MAX[name]
     layers = image.manifest["layers"]
-    for one in (*image.index["manifests"], image.manifest["config"], *layers):
-        assert (digest_of(image.blob(one)), len(image.blob(one))) == (one["digest"], one["size"])
+    for part in (*image.index["manifests"], image.manifest["config"], *layers):
+        assert (digest_of(image.blob(part)), len(image.blob(part))) == (
+            part["digest"], part["size"])
     assert image.config["rootfs"]["diff_ids"] == [
         digest_of(gzip.decompress(image.blob(layer))) for layer in layers]
     assert (layers[:1] == images["tandemq"].manifest["layers"]) == ("tandemqd" in PROGRAMS[name])

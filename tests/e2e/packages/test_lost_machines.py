@@ -20,12 +20,12 @@ NAS = "/mnt/nas"
 PAYLOADS = [str(number).encode() for number in range(100)]
 
 
-def settings_of(one):
-    return {path: about for path, about in files_of(one).items() if "/etc/" in path}
+def settings_of(machine):
+    return {path: about for path, about in files_of(machine).items() if "/etc/" in path}
 
 
-def backup_problems(one):
-    rows = map(json.loads, one.run("tandemqctl", "--json", "problems").splitlines())
+def backup_problems(machine):
+    rows = map(json.loads, machine.run("tandemqctl", "--json", "problems").splitlines())
     return [row["finding"] for row in rows if row.get("kind") == "no_backup" and not row["resolved"]]
 
 

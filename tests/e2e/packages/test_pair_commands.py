@@ -124,9 +124,9 @@ def publish(topic):
         client.publish(topic, b"on", qos=1, retain=True)
 
 
-def expect_retained(one, *topics):
-    with one.network.inside("client"):
-        with Client(1883, host=address("clients", one.host)) as client:
+def expect_retained(machine, *topics):
+    with machine.network.inside("client"):
+        with Client(1883, host=address("clients", machine.host)) as client:
             client.connect(**USER)
             for topic in topics:
                 client.subscribe(topic)

@@ -71,11 +71,11 @@ class Faults:
 
     @contextlib.contextmanager
     def partition(self, machines):
-        one, *others = self.rng.sample(machines, self.rng.choice((2, 3)))
+        machine, *others = self.rng.sample(machines, self.rng.choice((2, 3)))
         direction = self.rng.choice(("both", "to", "from"))
         for other in others:
-            self.pair.network.cut(one.host, other.host, direction, "clients")
-        yield f"partition of {one} and {others}, direction {direction}"
+            self.pair.network.cut(machine.host, other.host, direction, "clients")
+        yield f"partition of {machine} and {others}, direction {direction}"
         self.pair.network.heal()
 
     @contextlib.contextmanager

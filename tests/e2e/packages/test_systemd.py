@@ -8,19 +8,19 @@ from support.pairing import ONE_PAIR_AT_A_TIME
 from support.wait import wait_until
 
 
-def configure(one, peer, secret):
-    one.install()
-    one.write("/etc/tandemq/secret", secret, "-m600", "-otandemq")
-    one.write("/etc/tandemq/tandemq.conf", "\n".join((
-        f"node.id = {one.host}", "failover.policy = manual", "listener = mqtt://0.0.0.0:1883",
-        f"replication.listen = {address('replication', one.host)}:{REPLICATION_PORT}",
+def configure(machine, peer, secret):
+    machine.install()
+    machine.write("/etc/tandemq/secret", secret, "-m600", "-otandemq")
+    machine.write("/etc/tandemq/tandemq.conf", "\n".join((
+        f"node.id = {machine.host}", "failover.policy = manual", "listener = mqtt://0.0.0.0:1883",
+        f"replication.listen = {address('replication', machine.host)}:{REPLICATION_PORT}",
         f"replication.peer = {address('replication', peer.host)}:{REPLICATION_PORT}",
         "replication.secret_file = /etc/tandemq/secret", f"vip.address = {VIP}/24",
         "vip.role_file = /run/tandemq/role", "vip.claim_file = /run/tandemq/claim")))
-    one.run("systemctl", "restart", "tandemq")
-    one.write("/etc/tandemq/keepalived.conf", one.run(
+    machine.run("systemctl", "restart", "tandemq")
+    machine.write("/etc/tandemq/keepalived.conf", machine.run(
         "tandemqctl", "keepalived-config", f"--peer-ip={address('clients', peer.host)}"))
-    one.run("systemctl", "start", "tandemq-vip")
+    machine.run("systemctl", "start", "tandemq-vip")
 
 
 def keepalived_is_seen(node):

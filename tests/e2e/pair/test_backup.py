@@ -22,38 +22,38 @@ def started(daemon):
     return broker, ctl_of(broker)
 
 
-def data_dir(one):
-    return f"--data-dir={one.directory / 'data'}"
+def data_dir(broker):
+    return f"--data-dir={broker.directory / 'data'}"
 
 
-def leave_session(one, name="away", topic="t"):
-    with one.connected(client_id=name, **SESSION) as client:
+def leave_session(broker, name="away", topic="t"):
+    with broker.connected(client_id=name, **SESSION) as client:
         client.subscribe((topic, 1))
         client.disconnect()
 
 
-def publish(one, *payloads, topic="t"):
-    with one.connected() as client:
+def publish(broker, *payloads, topic="t"):
+    with broker.connected() as client:
         for n, payload in enumerate(payloads, 1):
             client.publish(topic, payload, 1, n)
 
 
-def queued(one, name="away"):
+def queued(broker, name="away"):
     """Returns all messages queued for the session."""
-    return [row["payload"] for row in one.ask_rows("queue peek", client=name, limit=100000)]
+    return [row["payload"] for row in broker.ask_rows("queue peek", client=name, limit=100000)]
 
 
 class Load:
     """Somebody who publishes 1, 2, 3, ... and notes what was acknowledged."""
 
-    def __init__(self, one):
-        self.one = one
+    def __init__(self, broker):
+        self.broker = broker
         self.acknowledged = 0
         self.ends = threading.Event()
         self.thread = threading.Thread(target=self.run)
 
     def run(self):
-        with self.one.connected() as client:
+        with self.broker.connected() as client:
             while not self.ends.is_set():
                 client.publish("t", str(self.acknowledged + 1), 1, self.acknowledged % 60000 + 1)
                 self.acknowledged += 1
@@ -68,9 +68,9 @@ class Load:
 
 
 def test_a_backup_under_load_holds_all_that_was_acknowledged_before(started, tmp_path):
-    one, ctl = started
-    leave_session(one)
-    with Load(one) as load:
+    broker, ctl = started
+    leave_session(broker)
+    with Load(broker) as load:
         wait_until(lambda: load.acknowledged > 100, "100 messages")
         before = load.acknowledged
         made = ctl.record("backup", "create", str(tmp_path / "backup"))
@@ -78,16 +78,17 @@ def test_a_backup_under_load_holds_all_that_was_acknowledged_before(started, tmp
         wait_until(lambda: load.acknowledged > after + 100, "100 more messages")
     assert made["file"] == str(tmp_path / "backup")
     assert made["sessions"] == 1
-    one.kill()
-    restored = ctl.record("backup", "restore", str(tmp_path / "backup"), data_dir(one), "--replace")
+    broker.kill()
+    restored = ctl.record("backup", "restore", str(tmp_path / "backup"), data_dir(broker),
+                          "--replace")
     assert restored["position"] == made["position"]
     assert restored["digest"] == made["digest"]
-    one.start()
-    payloads = queued(one)
+    broker.start()
+    payloads = queued(broker)
     assert payloads == [str(n) for n in range(1, len(payloads) + 1)]
     assert before <= len(payloads) <= after + 1
-    publish(one, "new")
-    assert queued(one)[-1] == "new"
+    publish(broker, "new")
+    assert queued(broker)[-1] == "new"
 
 
 @pytest.mark.parametrize("delay_ms", [0, 5, 20, 50])
@@ -129,28 +130,29 @@ def test_a_path_is_that_of_the_operator(started, tmp_path):
 
 
 def test_a_store_is_replaced_only_on_demand_and_never_under_a_broker(started, tmp_path):
-    one, ctl = started
-    leave_session(one)
-    publish(one, "backed up")
+    broker, ctl = started
+    leave_session(broker)
+    publish(broker, "backed up")
     backup = str(tmp_path / "backup")
     ctl.text("backup", "create", backup)
-    publish(one, "later")
-    assert "a node is running on" in ctl.refused("backup", "restore", backup, data_dir(one))
-    assert "is running on" in ctl.refused("backup", "restore", backup, data_dir(one), "--replace")
-    one.kill()
-    assert "holds a store already" in ctl.refused("backup", "restore", backup, data_dir(one))
-    one.start()
-    assert queued(one) == ["backed up", "later"]
-    one.kill()
-    old = ctl.record("backup", "restore", backup, data_dir(one), "--replace")["moved_to"]
-    one.start()
-    assert queued(one) == ["backed up"]
-    one.kill()
-    (one.directory / "data" / "store").rename(tmp_path / "restored")
-    (one.directory / "data" / "quarantine" / old.split("/")[-1] / "store").rename(
-        one.directory / "data" / "store")
-    one.start()
-    assert queued(one) == ["backed up", "later"]
+    publish(broker, "later")
+    assert "a node is running on" in ctl.refused("backup", "restore", backup, data_dir(broker))
+    assert "is running on" in ctl.refused("backup", "restore", backup, data_dir(broker),
+                                          "--replace")
+    broker.kill()
+    assert "holds a store already" in ctl.refused("backup", "restore", backup, data_dir(broker))
+    broker.start()
+    assert queued(broker) == ["backed up", "later"]
+    broker.kill()
+    old = ctl.record("backup", "restore", backup, data_dir(broker), "--replace")["moved_to"]
+    broker.start()
+    assert queued(broker) == ["backed up"]
+    broker.kill()
+    (broker.directory / "data" / "store").rename(tmp_path / "restored")
+    (broker.directory / "data" / "quarantine" / old.split("/")[-1] / "store").rename(
+        broker.directory / "data" / "store")
+    broker.start()
+    assert queued(broker) == ["backed up", "later"]
 
 
 def test_restore_says_what_is_no_backup(started, tmp_path):
@@ -247,10 +249,10 @@ def test_an_archive_that_cannot_be_written_holds_nobody_up(daemon, tmp_path):
     wait_until(lambda: list(archive.glob("log-*.tqlog")), "a new archive", broker.text)
 
 
-def damage(one, marker):
+def damage(broker, marker):
     """Flips a bit wherever the text stands in the store."""
     found = 0
-    for path in (one.directory / "data" / "store").iterdir():
+    for path in (broker.directory / "data" / "store").iterdir():
         if path.suffix != ".sst" and not path.name.startswith("records-"):
             continue
         content = bytearray(path.read_bytes())
@@ -287,60 +289,60 @@ def test_a_damaged_store_is_not_served_unless_requested(damaged):
 
 @pytest.mark.parametrize("option", ["--repair", "--store.on_damage=quarantine"])
 def test_what_is_not_damaged_is_served_and_the_rest_kept(damaged, option):
-    one, ctl = damaged
-    usual = one.options
-    one.options = (option,)
-    one.start()
-    assert "damage was set aside in" in one.text()
-    assert queued(one, "other") == ["kept"]
-    payloads = queued(one)
+    broker, ctl = damaged
+    usual = broker.options
+    broker.options = (option,)
+    broker.start()
+    assert "damage was set aside in" in broker.text()
+    assert queued(broker, "other") == ["kept"]
+    payloads = queued(broker)
     assert not any(payload.startswith("<100>") for payload in payloads)
     assert len(payloads) > 100
-    assert list((one.directory / "data" / "quarantine").glob("*/damage.jsonl"))
-    one.stop()
-    assert ctl.record("store", "verify", data_dir(one))["valid"] is True
-    one.options = usual
-    one.start()
-    assert queued(one) == payloads
+    assert list((broker.directory / "data" / "quarantine").glob("*/damage.jsonl"))
+    broker.stop()
+    assert ctl.record("store", "verify", data_dir(broker))["valid"] is True
+    broker.options = usual
+    broker.start()
+    assert queued(broker) == payloads
 
 
 def test_verify_finds_a_flipped_bit(damaged):
-    one, ctl = damaged
-    done = ctl.run("--json", "store", "verify", data_dir(one))
+    broker, ctl = damaged
+    done = ctl.run("--json", "store", "verify", data_dir(broker))
     assert done.returncode == 1
     assert b"damaged" in done.stderr
-    one.options = ("--repair",)
-    one.start()
+    broker.options = ("--repair",)
+    broker.start()
 
 
 def test_verify_says_what_a_sound_store_holds(started, tmp_path):
-    one, ctl = started
-    leave_session(one)
-    publish(one, "1", "2", "3")
-    assert "in use by another process" in ctl.refused("store", "verify", data_dir(one))
+    broker, ctl = started
+    leave_session(broker)
+    publish(broker, "1", "2", "3")
+    assert "in use by another process" in ctl.refused("store", "verify", data_dir(broker))
     assert "there is no store in" in ctl.refused("store", "verify", f"--data-dir={tmp_path}")
-    one.kill()
-    verified = ctl.record("store", "verify", data_dir(one))
+    broker.kill()
+    verified = ctl.record("store", "verify", data_dir(broker))
     assert verified["valid"] is True and verified["damage"] == []
     assert verified["sessions"] == 1 and verified["messages"] == 3
-    assert "valid:" in ctl.text("store", "verify", data_dir(one))
-    one.start()
-    assert queued(one) == ["1", "2", "3"]
+    assert "valid:" in ctl.text("store", "verify", data_dir(broker))
+    broker.start()
+    assert queued(broker) == ["1", "2", "3"]
 
 
 def test_the_store_is_shown_online_and_offline(started):
-    one, ctl = started
-    leave_session(one)
-    publish(one, "x" * 1000, "y" * 1000)
+    broker, ctl = started
+    leave_session(broker)
+    publish(broker, "x" * 1000, "y" * 1000)
     online = ctl.record("store", "info")
     assert online["last_lsn"] >= 4 and online["log_bytes"] > 2000
     assert online["memory"]["bodies"] == 2 and online["disk_low"] is False
     assert online["disk_free_bytes"] > 0 and online["store_bytes"] > 0
     assert "free on the disk:" in ctl.text("store", "info")
-    one.kill()
-    offline = ctl.record("store", "info", data_dir(one))
+    broker.kill()
+    offline = ctl.record("store", "info", data_dir(broker))
     assert offline["last_lsn"] == online["last_lsn"]
     for counts in (online["counts"], offline["counts"]):
         assert (counts["subscriptions"], counts["messages"], counts["queued"]) == (1, 2, 2)
     assert set(offline["tables"]) >= {"sessions", "queue", "messages"}
-    one.start()
+    broker.start()

@@ -27,14 +27,15 @@ def saved(daemon, tmp_path):
 
 
 def test_tar_and_sha256sum_read_a_backup_and_no_copy_stays(saved, tmp_path):
-    one, backup = saved
+    broker, backup = saved
     assert backup.stat().st_mode & 0o777 == 0o600
     assert [path.name for path in tmp_path.iterdir()] == ["backup.tar"]
-    wait_until(lambda: not any((one.directory / "data/backup.tmp").iterdir()), "the copy to go")
+    wait_until(lambda: not any((broker.directory / "data/backup.tmp").iterdir()), "the copy to go")
     subprocess.run("tar -xf backup.tar && sha256sum --quiet --check SHA256SUMS", shell=True,
                    cwd=tmp_path, check=True)
-    assert ctl_of(one).record("store", "verify", f"--data-dir={tmp_path}")["messages"] == 1
-    restored = ctl_of(one).record("backup", "restore", str(tmp_path), f"--data-dir={tmp_path}/new")
+    assert ctl_of(broker).record("store", "verify", f"--data-dir={tmp_path}")["messages"] == 1
+    restored = ctl_of(broker).record("backup", "restore", str(tmp_path),
+                                     f"--data-dir={tmp_path}/new")
     assert restored["messages"] == 1
 
 
@@ -51,14 +52,14 @@ def test_a_standby_makes_a_backup(pair, tmp_path):
 
 
 def test_a_short_or_changed_backup_is_not_restored(saved, tmp_path):
-    one, backup = saved
+    broker, backup = saved
     whole = backup.read_bytes()
     for content, error in ((whole[:len(whole) // 2], "ends too early"), (b"", "ends too early"),
                            (whole.replace(b"kept in", b"lost in"), "checksum of 'store/"),
                            (b"x" * 1000, "tar header")):
         backup.write_bytes(content)
-        assert error in ctl_of(one).refused("backup", "restore", str(backup),
-                                            f"--data-dir={tmp_path}/new")
+        assert error in ctl_of(broker).refused("backup", "restore", str(backup),
+                                               f"--data-dir={tmp_path}/new")
         assert not any((tmp_path / "new").iterdir())
 
 
@@ -80,7 +81,7 @@ def with_entry(backup, name, kind):
 
 
 def test_a_hostile_entry_is_refused(saved, tmp_path):
-    one, backup = saved
+    broker, backup = saved
     hostile = tmp_path / "hostile.tar"
     restore = ("backup", "restore", str(hostile), f"--data-dir={tmp_path}/new")
     cases = [(name, tarfile.REGTYPE, "is not allowed") for name in (
@@ -90,10 +91,10 @@ def test_a_hostile_entry_is_refused(saved, tmp_path):
               for kind in (tarfile.SYMTYPE, tarfile.LNKTYPE, tarfile.CHRTYPE, tarfile.FIFOTYPE)]
     for name, kind, error in (*cases, ("store/CURRENT", tarfile.REGTYPE, "occurs twice")):
         hostile.write_bytes(with_entry(backup, name, kind))
-        assert error in ctl_of(one).refused(*restore), name
+        assert error in ctl_of(broker).refused(*restore), name
         assert {path.name for path in tmp_path.rglob("*")} == {"backup.tar", "hostile.tar", "new"}
     hostile.write_bytes(with_entry(backup, "etc/tandemq/harmless", tarfile.REGTYPE))
-    assert ctl_of(one).record(*restore)["messages"] == 1
+    assert ctl_of(broker).record(*restore)["messages"] == 1
 
 
 def test_a_backup_of_many_rows_keeps_arbitrary_bytes(daemon, tmp_path):
@@ -171,6 +172,7 @@ def test_a_missed_night_is_a_problem_on_either_node(pair):
             (node.directory / "status").rename(node.directory / "data/backup.status")
 
         last_backup(hours=28)
-        assert any("has not run since" in one for one in wait_until(findings, "the problem"))
+        assert any("has not run since" in finding
+                   for finding in wait_until(findings, "the problem"))
         last_backup(hours=26)
         wait_until(lambda: not findings(), "the end of the problem", node.text)

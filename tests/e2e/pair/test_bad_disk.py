@@ -51,7 +51,7 @@ def await_problem(node, kind):
 
 def flip_bit(node, pattern, share):
     """Damages the largest file that matches, at this share of its size."""
-    path = max((node.directory / "data").glob(pattern), key=lambda one: one.stat().st_size)
+    path = max((node.directory / "data").glob(pattern), key=lambda segment: segment.stat().st_size)
     with path.open("r+b") as file:
         file.seek(int(path.stat().st_size * share))
         byte = file.read(1)[0]

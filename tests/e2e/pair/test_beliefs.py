@@ -98,8 +98,8 @@ def test_no_living_device_ends_as_offline_and_no_dead_one_as_online(pair, daemon
         return [device for device in devices if device.fate in fates]
 
     def kill(fate):
-        for one in having(fate):
-            one.die()
+        for member in having(fate):
+            member.die()
 
     def await_announcements():
         plant.until(lambda: all(device.is_announced for device in devices if device.is_running),
@@ -111,8 +111,8 @@ def test_no_living_device_ends_as_offline_and_no_dead_one_as_online(pair, daemon
     with Plant(kind, pair, daemon, f"--mqtt.will_grace_s={grace_s}") as plant:
         live = plant.add(Monitor("live"))
         live.catch_up()
-        for one in devices:
-            plant.add(one)
+        for member in devices:
+            plant.add(member)
         await_announcements()
         kill(DIES_EARLY)
         await_wills()
@@ -128,8 +128,8 @@ def test_no_living_device_ends_as_offline_and_no_dead_one_as_online(pair, daemon
         await_wills()
         live.catch_up()
         assert not live.errors(having(RETURNS_LATE))
-        for one in having(RETURNS_LATE):
-            one.is_running = True
+        for member in having(RETURNS_LATE):
+            member.is_running = True
         kill(DIES_AFTER)
         await_announcements()
         await_wills()

@@ -28,13 +28,13 @@ def start_fleet(pair, *options, **how):
     return cluster
 
 
-def sender_of(one):
-    return one.connected(client_id="sender", **keep(wire.V5))
+def sender_of(broker):
+    return broker.connected(client_id="sender", **keep(wire.V5))
 
 
-def expect_each_message_once_in_order(one):
+def expect_each_message_once_in_order(pair):
     payloads, counts = {}, collections.Counter()
-    with subprocess.Popen([CTL, f"--socket={one.primary.directory / 'admin.sock'}", "export"],
+    with subprocess.Popen([CTL, f"--socket={pair.primary.directory / 'admin.sock'}", "export"],
                           stdout=subprocess.PIPE) as export:
         for line in map(json.loads, export.stdout):
             if line["type"] == "message":
@@ -45,10 +45,10 @@ def expect_each_message_once_in_order(one):
     assert export.returncode == 0
     assert counts == {device(number): BROADCASTS for number in range(SESSIONS)}
     for name in (device(0), device(SESSIONS - 1)):
-        with one.connected(client_id=name, **keep(wire.V5)) as client:
+        with pair.connected(client_id=name, **keep(wire.V5)) as client:
             for number in range(BROADCASTS):
                 client.take(b"%d" % number)
-    ctl_of(one.primary).text("verify")
+    ctl_of(pair.primary).text("verify")
 
 
 def test_broadcasts_cause_no_failover(pair):

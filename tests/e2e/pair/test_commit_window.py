@@ -14,12 +14,12 @@ from support.wait import wait_until
 WINDOW = "--store.commit_window_ms=1000"
 
 
-def syncs(one):
-    return value(metrics(one), "tandemq_fsync_duration_seconds", "_count")
+def syncs(broker):
+    return value(metrics(broker), "tandemq_fsync_duration_seconds", "_count")
 
 
-def uptime_s(one):
-    return value(metrics(one), "tandemq_uptime_seconds")
+def uptime_s(broker):
+    return value(metrics(broker), "tandemq_uptime_seconds")
 
 
 def publish(client, topic, qos=1):

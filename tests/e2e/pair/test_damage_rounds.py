@@ -39,29 +39,29 @@ def with_backlog(pair, *options, policy="heartbeat"):
     return cluster, queue, flow
 
 
-def await_health(one):
+def await_health(pair):
     def is_healthy():
-        one.find_primary()
-        status = one.standby.ask("status")
-        return (status and "resync" not in status["replication"] and one.in_sync()
-                and (one.primary.ask("verify") or {}).get("verdict") == "equal")
+        pair.find_primary()
+        status = pair.standby.ask("status")
+        return (status and "resync" not in status["replication"] and pair.in_sync()
+                and (pair.primary.ask("verify") or {}).get("verdict") == "equal")
 
-    one.until(is_healthy, "both nodes to be sound and equal")
+    pair.until(is_healthy, "both nodes to be sound and equal")
 
 
-def kill_both(one):
-    for node in one.nodes:
+def kill_both(pair):
+    for node in pair.nodes:
         node.pause()
-    for node in one.nodes:
+    for node in pair.nodes:
         node.kill()
 
 
-def publish_alone(one):
+def publish_alone(pair):
     """Stops the standby, lets the primary acknowledge a message, and stops the primary."""
-    one.standby.stop()
-    with one.connected() as client:
+    pair.standby.stop()
+    with pair.connected() as client:
         client.publish("alone", b"kept", 1, retain=True)
-    one.primary.stop()
+    pair.primary.stop()
 
 
 def retained(node):
@@ -112,37 +112,37 @@ def test_if_both_are_damaged_the_one_that_is_not_forced_keeps_what_it_had(pair, 
 
 
 def test_neither_leads_if_the_only_copy_of_a_message_is_unreadable(pair):
-    one, queue, flow = with_backlog(pair)
-    a, b = one.nodes
-    publish_alone(one)
+    cluster, queue, flow = with_backlog(pair)
+    a, b = cluster.nodes
+    publish_alone(cluster)
     damage_tables(a)
     damage_log(a)
-    for node in one.nodes:
+    for node in cluster.nodes:
         node.launch()
-    one.until(lambda: "The other node is damaged" in waits(b), "b to say why it waits")
+    cluster.until(lambda: "The other node is damaged" in waits(b), "b to say why it waits")
     assert b.ctl("promote").returncode == 1
-    one.promote(b, "--force")
-    await_health(one)
-    queue.expect_all(one, flow)
+    cluster.promote(b, "--force")
+    await_health(cluster)
+    queue.expect_all(cluster, flow)
     assert list(a.data("quarantine").glob("[0-9]*/store"))
 
 
 def test_a_damaged_store_that_cannot_be_kept_is_reported_and_kept_later(pair):
-    one, _, _ = with_backlog(pair)
-    a, b = one.nodes
-    publish_alone(one)
+    cluster, _, _ = with_backlog(pair)
+    a, b = cluster.nodes
+    publish_alone(cluster)
     damage_tables(a)
     damage_log(a)
     a.data("quarantine").touch()
-    for node in one.nodes:
+    for node in cluster.nodes:
         node.launch()
-    one.until(lambda: "The other node is damaged" in waits(b), "b to say why it waits")
-    one.promote(b, "--force")
+    cluster.until(lambda: "The other node is damaged" in waits(b), "b to say why it waits")
+    cluster.promote(b, "--force")
     reason = "the damaged store cannot be kept"
-    one.until(lambda: reason in a.ctl("problems").stdout, "the problem")
-    one.until(lambda: reason in a.ctl("doctor").stdout, "the finding")
+    cluster.until(lambda: reason in a.ctl("problems").stdout, "the problem")
+    cluster.until(lambda: reason in a.ctl("doctor").stdout, "the finding")
     a.data("quarantine").unlink()
-    await_health(one)
+    await_health(cluster)
     assert a.says(REFILLED) == 1 and list(a.data("quarantine").glob("[0-9]*/store"))
 
 
@@ -161,7 +161,7 @@ def damage_block(node, rng, running):
         overwrite(path, offset, BLOCK)
 
 
-def await_scrub(one, node, is_refilled):
+def await_scrub(pair, node, is_refilled):
     """Waits for the refill, or for a whole scrub without a finding. The first scrub that ends may
     have begun before the damage."""
     def has_ended_since(since):
@@ -171,7 +171,7 @@ def await_scrub(one, node, is_refilled):
 
     for _ in range(2):
         began = time.monotonic()
-        one.until(lambda: is_refilled() or has_ended_since(began), "a refill or a clean scrub")
+        pair.until(lambda: is_refilled() or has_ended_since(began), "a refill or a clean scrub")
 
 
 @pytest.mark.scaled

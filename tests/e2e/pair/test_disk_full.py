@@ -42,17 +42,17 @@ def small_disk():
     stop_and_remove(started)
 
 
-def take_room(one, size):
+def take_room(broker, size):
     """Returns a new file of `size` bytes on the daemon's disk."""
-    filler = pathlib.Path(f"/proc/{one.process.pid}/root{one.directory}/data/filler")
+    filler = pathlib.Path(f"/proc/{broker.process.pid}/root{broker.directory}/data/filler")
     with open(filler, "wb") as taken:
         os.posix_fallocate(taken.fileno(), 0, size)
     return filler
 
 
-def refuses_a_new_session(one, version):
-    with one.client(version) as client:
-        client.send(wire.connect(unique("new"), version, login=one.login, clean=False,
+def refuses_a_new_session(broker, version):
+    with broker.client(version) as client:
+        client.send(wire.connect(unique("new"), version, login=broker.login, clean=False,
                                  props={"session_expiry": 1000}))
         return client.receive() is None
 

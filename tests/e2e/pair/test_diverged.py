@@ -36,24 +36,24 @@ def publish_alone(node):
     return time.monotonic() + EXPIRY_S
 
 
-def diverge(one):
+def diverge(pair):
     """`b` has led since `a`, which is back and has cut off its tail. Its name."""
-    a = one.nodes[0]
-    expired_at = force_b(one, publish_alone)
+    a = pair.nodes[0]
+    expired_at = force_b(pair, publish_alone)
     a.launch()
-    one.await_sync()
-    one.until(lambda: tails(a), "the tail to be cut off")
-    one.until(lambda: time.monotonic() > expired_at, "a message to expire")
+    pair.await_sync()
+    pair.until(lambda: tails(a), "the tail to be cut off")
+    pair.until(lambda: time.monotonic() > expired_at, "a message to expire")
     (tail,) = tails(a)
-    one.until(lambda: tails(one.nodes[1]) == [tail], "b to list it too")
+    pair.until(lambda: tails(pair.nodes[1]) == [tail], "b to list it too")
     return tail
 
 
-def switch_to(one, node):
-    one.switch_over(one.primary)
-    assert one.primary is node
+def switch_to(pair, node):
+    pair.switch_over(pair.primary)
+    assert pair.primary is node
     node.await_port()
-    one.await_sync()
+    pair.await_sync()
 
 
 def test_a_former_primary_follows_a_forced_one_that_calls_it_first(pair, proxy):
@@ -283,13 +283,13 @@ def test_an_unfinished_qos_2_delivery_is_reported_even_after_an_automatic_replay
     assert "QoS 2" in problem["remedy"]
 
 
-def expect_harmless_tail(one, entries=1):
-    a = one.nodes[0]
+def expect_harmless_tail(pair, entries=1):
+    a = pair.nodes[0]
     a.launch()
-    one.await_equal()
+    pair.await_equal()
     states = [row["state"] for row in a.ask_rows("diverged list", all=True)]
     assert states == ["unacknowledged"] * entries
-    assert not tails(a) and not any(node.problem("set_aside") for node in one.nodes)
+    assert not tails(a) and not any(node.problem("set_aside") for node in pair.nodes)
 
 
 def test_a_tail_with_only_a_will_is_no_problem(pair):
@@ -306,18 +306,18 @@ def test_a_tail_with_only_a_will_is_no_problem(pair):
     expect_harmless_tail(cluster)
 
 
-def fail_over_with_a_tail(one, proxy):
-    a, b = one.nodes
+def fail_over_with_a_tail(pair, proxy):
+    a, b = pair.nodes
     with a.connected() as sender:
-        one.await_equal()
+        pair.await_equal()
         before = a.status()["lsn"]
         proxy.to["b"].stall()
         sender.send(wire.publish("t/x", b"unconfirmed", 1, 1, retain=True))
-        one.until(lambda: a.ask("store info")["last_lsn"] > before, "a to write it")
+        pair.until(lambda: a.ask("store info")["last_lsn"] > before, "a to write it")
         a.kill()
     proxy.cut()
     proxy.to["b"].resume()
-    one.promote(b)
+    pair.promote(b)
 
 
 def test_a_tail_that_was_never_acknowledged_is_no_problem(pair, proxy):
@@ -365,15 +365,15 @@ def test_a_tail_is_named_without_its_directory_and_a_damaged_one_is_said_to_be(p
     expect_messages(cluster, "alone 1", "alone 2", "alone 3", b"\xff\x00", "kept")
 
 
-def block_export(one):
+def block_export(pair):
     """Returns when `a` reports that it cannot export its tail."""
-    a = one.nodes[0]
-    force_b(one, publish_alone)
+    a = pair.nodes[0]
+    force_b(pair, publish_alone)
     a.data("diverged").touch()
     a.launch()
     reason = "the records that b lacks cannot be exported"
-    one.until(lambda: reason in a.ctl("problems").stdout, "the problem")
-    one.until(lambda: reason in a.ctl("doctor").stdout, "the finding")
+    pair.until(lambda: reason in a.ctl("problems").stdout, "the problem")
+    pair.until(lambda: reason in a.ctl("doctor").stdout, "the finding")
     assert a.says("This node keeps its data") == 1
 
 

@@ -48,11 +48,11 @@ def crashing(request, daemon, tmp_path):
     stop_and_remove(pairs)
 
 
-def crash_later(one, seconds):
+def crash_later(broker, seconds):
     """Time passes while the broker is down: there is nothing to wait for but the clock."""
-    one.kill()
+    broker.kill()
     time.sleep(seconds)
-    one.start()
+    broker.start()
 
 
 @rule("a session that lasts is there after a crash, one that ends with its connection is not", ALL)
@@ -180,33 +180,33 @@ def test_inbound_qos2(crashing, version):
 
 @rule("retained messages are there after a crash, and deleted ones are not", ALL)
 def test_retained(crashing, version):
-    one = crashing()
-    with one.connected(version) as sender:
+    broker = crashing()
+    with broker.connected(version) as sender:
         for n, payload in enumerate((b"first", b"second"), 1):
             sender.publish("r/replaced", payload, 1, n, retain=True)
         sender.publish("r/deleted", b"x", 2, 3, retain=True)
         sender.publish("r/qos0", b"zero", 0, retain=True)
         sender.publish("r/deleted", b"", 1, 4, retain=True)
-    one.restart()
-    with one.connected(version) as client:
+    broker.restart()
+    with broker.connected(version) as client:
         client.subscribe(("r/+", 2))
-        got = {(one.topic, one.payload, one.qos) for one in (client.take(retain=True),
-                                                             client.take(retain=True))}
+        got = {(message.topic, message.payload, message.qos)
+               for message in (client.take(retain=True), client.take(retain=True))}
         assert got == {("r/replaced", b"second", 1), ("r/qos0", b"zero", 0)}
         client.expect_silence()
 
 
-def leave_a_will(one, version, delay_s, connected):
+def leave_a_will(broker, version, delay_s, connected):
     """A client whose will is due `delay_s` after the end of its connection, before the crash or
     by it."""
     props = {"will_delay": delay_s} if version == V5 else None
-    client = Client(one.port, version)
+    client = Client(broker.port, version)
     client.connect("mortal", will=wire.Will("will", b"gone", 1, props=props), **keep(version))
     if connected:
         return client
     client.drop()
-    await_away(one, "mortal")
-    settle(one)
+    await_away(broker, "mortal")
+    settle(broker)
     return client
 
 

@@ -11,22 +11,22 @@ from support.pair import long_timeouts, rows
 POLICIES = ["manual", "heartbeat"]
 
 
-def lose_power(one):
+def lose_power(pair):
     """Cuts both nodes' power at once, so neither goes on alone, and a witness lists both."""
-    for node in one.nodes:
+    for node in pair.nodes:
         node.pause()
-    for node in one.nodes:
+    for node in pair.nodes:
         node.kill()
 
 
-def lose_both_and_the_data_of(one, empty):
+def lose_both_and_the_data_of(pair, empty):
     """Then the empty one comes back alone."""
-    lose_power(one)
+    lose_power(pair)
     shutil.rmtree(empty.directory / "data")
     empty.launch()
 
 
-def expect_refusal(one, empty):
+def expect_refusal(pair, empty):
     done = empty.ctl("promote")
     assert done.returncode == 1 and not empty.leads(), done.stdout
     assert "This node has no data" in done.stderr, done.stderr
@@ -35,7 +35,7 @@ def expect_refusal(one, empty):
     empty.kill()
     refused = empty.says("Connection refused")
     empty.launch()
-    one.until(lambda: empty.says("Connection refused") > refused, "it to have looked for its peer")
+    pair.until(lambda: empty.says("Connection refused") > refused, "it to have looked for its peer")
     assert empty.ctl("promote").returncode == 1 and not empty.leads()
 
 

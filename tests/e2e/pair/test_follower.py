@@ -51,7 +51,7 @@ def test_a_site_is_lost_and_the_follower_goes_on(sites):
         acknowledged = flow.acknowledged
         report = deployment.fresh_report()
         deployment.lose_site()
-        flow.one = deployment.far
+        flow.broker = deployment.far
         at_loss = flow.acknowledged
         assert not deployment.far.leads()
         deployment.until(lambda: not deployment.far.status()["peer"]["connected"],

@@ -21,14 +21,14 @@ def image(node):
     return replication.get("full_sync") if replication and replication["phase"] == "full sync" else None
 
 
-def rows_taken(one):
+def rows_taken(pair):
     """The rows of the image that the standby has; 0 outside a full sync. The bytes that status shows
     are only an estimate."""
-    return (image(one.standby) or {"rows": 0})["rows"]
+    return (image(pair.standby) or {"rows": 0})["rows"]
 
 
-def log_of(one):
-    return one.primary.ask("store info")
+def log_of(pair):
+    return pair.primary.ask("store info")
 
 
 def note(node, seen):
@@ -40,9 +40,9 @@ def note(node, seen):
     return True
 
 
-def expect_tidy(one):
-    for node in one.nodes:
-        one.until(lambda: not node.data("store.old").exists(), "the old data to be removed")
+def expect_tidy(pair):
+    for node in pair.nodes:
+        pair.until(lambda: not node.data("store.old").exists(), "the old data to be removed")
         assert not node.data("store.image").exists()
 
 
@@ -86,8 +86,8 @@ def test_after_a_long_absence_the_standby_gets_everything_under_load(pair, proxy
 PHASES = {
     "early in the image": (1_500_000, rows_taken),
     "late in the image": (5_000_000, rows_taken),
-    "at its installation": (math.inf, lambda one: one.standby.says("the full sync is complete")),
-    "right after it": (math.inf, lambda one: one.standby.says("this node is in sync") > 1),
+    "at its installation": (math.inf, lambda pair: pair.standby.says("the full sync is complete")),
+    "right after it": (math.inf, lambda pair: pair.standby.says("this node is in sync") > 1),
 }
 
 

@@ -37,43 +37,43 @@ def has_problem(node, kind, words):
 
 
 def test_a_pair_outlasts_a_deleted_lease_and_an_outage_of_the_api(api, start):
-    one = start()
-    a, b = one.nodes
-    one.until(lambda: is_ready(a), "a to confirm the selector")
+    pair = start()
+    a, b = pair.nodes
+    pair.until(lambda: is_ready(a), "a to confirm the selector")
     assert (api.holder(), api.selected_pod()) == ("a", "pod-a")
 
     api.delete_lease()
-    one.until(lambda: api.holder() == "a", "a to create the Lease again")
+    pair.until(lambda: api.holder() == "a", "a to create the Lease again")
     assert api.objects["leases"]["metadata"]["labels"] == {"chart": "1"}
-    one.until(lambda: b.status()["failover"]["serves_if_peer_dies"], "b to read that it is listed")
+    pair.until(lambda: b.status()["failover"]["serves_if_peer_dies"], "b to read that it is listed")
 
     api.is_away = True
-    one.until(lambda: b.status()["failover"]["verdict"]["state"] == "blocked", "the verdict")
-    for node in one.nodes:
-        one.until(lambda: has_problem(node, "kubernetes_api", "Lease iot/mq"), "the problem")
-        assert is_ready(node), one.text()
+    pair.until(lambda: b.status()["failover"]["verdict"]["state"] == "blocked", "the verdict")
+    for node in pair.nodes:
+        pair.until(lambda: has_problem(node, "kubernetes_api", "Lease iot/mq"), "the problem")
+        assert is_ready(node), pair.text()
     assert a.leads()
 
     a.kill()
-    one.until(lambda: not is_ready(b), "b to miss its primary")
+    pair.until(lambda: not is_ready(b), "b to miss its primary")
     assert not b.leads()
     api.is_away = False
-    one.await_takeover()
-    one.until(lambda: is_ready(b), "b to confirm the selector")
+    pair.await_takeover()
+    pair.until(lambda: is_ready(b), "b to confirm the selector")
     assert (api.holder(), api.selected_pod()) == ("b", "pod-b")
 
 
 def test_a_missing_right_on_the_service_is_named_and_moves_no_role(api, start):
     api.denied.add("patch")
-    one = start()
-    a, b = one.nodes
+    pair = start()
+    a, b = pair.nodes
     term = a.status()["term"]
     lacks = "cannot patch the Service iot/mq: the service account lacks the verb 'patch'"
     assert not is_ready(a)
-    one.until(lambda: has_problem(a, "unreachable", lacks), "the problem of a")
-    one.until(lambda: has_problem(b, "kubernetes_api", lacks) and not is_ready(b), "b to notice")
+    pair.until(lambda: has_problem(a, "unreachable", lacks), "the problem of a")
+    pair.until(lambda: has_problem(b, "kubernetes_api", lacks) and not is_ready(b), "b to notice")
     await_finding(a, "vip", ERROR, lacks)
 
     api.denied.clear()
-    one.until(lambda: is_ready(a) and is_ready(b), "both to be ready")
+    pair.until(lambda: is_ready(a) and is_ready(b), "both to be ready")
     assert (api.selected_pod(), a.status()["term"]) == ("pod-a", term)

@@ -24,8 +24,8 @@ def test_a_primary_outlives_its_standby_while_the_gateway_ignores_pings(net_pair
                     policy="gateway")
     drop_pings(pair)
     # The node that notices later may take over first.
-    pair.until(lambda: all(one["may_switch"] and "no failover.gateway" in one.get("reason", "")
-                           for one in map(verdict, pair.nodes)), "both nodes to miss the gateway")
+    pair.until(lambda: all(view["may_switch"] and "no failover.gateway" in view.get("reason", "")
+                           for view in map(verdict, pair.nodes)), "both nodes to miss the gateway")
     a, b = pair.find_primary(), pair.standby
     restarts = a.says("restarts with its new role")
     pair.lose_host(b)

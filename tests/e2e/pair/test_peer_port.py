@@ -142,10 +142,10 @@ def test_the_same_refusal_is_logged_once_a_minute(busy):
     assert node.says("does not greet as a tandemq node") == 1, node.text()
 
 
-def intruder(one, name, secret, *options):
+def intruder(pair, name, secret, *options):
     """A third node that takes the primary for its peer."""
     port = free_port()
-    return Node(name, (*meeting(port, one.listen_ports[0], secret), *long_timeouts(()), *options))
+    return Node(name, (*meeting(port, pair.listen_ports[0], secret), *long_timeouts(()), *options))
 
 
 @pytest.mark.parametrize("name, other_secret, options, reason", [
@@ -176,8 +176,8 @@ def signed_by(authority, trusted=None):
             f"--replication.tls.ca={(trusted or authority).pem}")
 
 
-def publish_secretly(one):
-    with one.connected() as client:
+def publish_secretly(pair):
+    with pair.connected() as client:
         client.publish("t", b"between us", 1, retain=True)
 
 

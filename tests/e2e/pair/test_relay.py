@@ -17,8 +17,8 @@ GREETING = b"QRLY\x01" + bytes(16)
 ACCEPTED, UNPROVED = 0, 0xFF
 
 
-def shown(one, client):
-    return one.primary.ask("clients show", client=client.client_id)
+def shown(pair, client):
+    return pair.primary.ask("clients show", client=client.client_id)
 
 
 def relay_problem(node):

@@ -25,8 +25,8 @@ def refusal(node, *words):
     return done.stderr
 
 
-def leaders(one):
-    return [node.name for node in one.nodes if node.leads()]
+def leaders(pair):
+    return [node.name for node in pair.nodes if node.leads()]
 
 
 @pytest.mark.parametrize("first", [0, 1])
@@ -101,8 +101,8 @@ def test_a_primary_that_comes_back_before_anybody_was_promoted_leads_again(pair)
     cluster.await_equal()
 
 
-def in_order(one, first):
-    nodes = [one.primary, one.standby]
+def in_order(pair, first):
+    nodes = [pair.primary, pair.standby]
     return nodes if first == "primary" else nodes[::-1]
 
 

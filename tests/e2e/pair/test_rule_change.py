@@ -8,7 +8,8 @@ from support.verdicts import verdict
 def restart_with(node, *options):
     """Replaces the options that have the same keys."""
     keys = {option.partition("=")[0] for option in options}
-    node.options = (*(one for one in node.options if one.partition("=")[0] not in keys), *options)
+    node.options = (*(option for option in node.options if option.partition("=")[0] not in keys),
+                    *options)
     node.restart()
 
 

@@ -13,12 +13,12 @@ def await_exit(node):
     node.check_log()
 
 
-def terminate_primary(one):
+def terminate_primary(pair):
     """Returns the old primary and the new one."""
-    one.await_sync()
-    old = one.primary
+    pair.await_sync()
+    old = pair.primary
     old.process.send_signal(signal.SIGTERM)
-    return old, one.await_takeover()
+    return old, pair.await_takeover()
 
 
 def test_a_primary_hands_over_and_exits_after_the_delay(pair):

@@ -55,7 +55,7 @@ def test_the_old_site_takes_over_without_loss_and_the_follower_follows_again(sit
             done = a.ctl(*SWITCHOVER)
             assert done.returncode == 0, done.stderr + sites.far.text()
         assert a.leads()
-        flow.one = a
+        flow.broker = a
         sites.until(lambda: sites.far.status()["role"] == "standby", "far to step down")
         for node, options in zip((a, b), in_pair):
             node.options = options

@@ -15,17 +15,17 @@ TIMEOUT = f"--replication.timeout_ms={TIMEOUT_MS}"
 MEGABYTE = 1_000_000
 
 
-def is_alone(one):
-    return one.primary.status()["replication"]["acknowledges"] == "alone"
+def is_alone(pair):
+    return pair.primary.status()["replication"]["acknowledges"] == "alone"
 
 
-def timeouts(one):
+def timeouts(pair):
     """Counts how often the primary has given its standby up after replication.timeout_ms."""
-    return one.primary.says(f"the standby is lost: it has not responded for {TIMEOUT_MS} ms")
+    return pair.primary.says(f"the standby is lost: it has not responded for {TIMEOUT_MS} ms")
 
 
-def lag_bytes(one):
-    return one.primary.status()["replication"]["lag_bytes"]
+def lag_bytes(pair):
+    return pair.primary.status()["replication"]["lag_bytes"]
 
 
 @pytest.mark.parametrize("mode", ["received", "written", "flushed"])
@@ -116,21 +116,21 @@ def test_async_slows_publishers_down_to_what_the_standby_takes(pair, proxy, lag_
     cluster.await_equal()
 
 
-def leave_behind(one, proxy):
+def leave_behind(pair, proxy):
     """The standby stands still until the primary goes on without it, and then cannot reach it."""
     # Before the primary calls again. The link stays, so what is on its way still arrives.
     proxy.refusing = True
-    one.until(lambda: len(proxy.alive()) == 1, "the other calls to end")
+    pair.until(lambda: len(proxy.alive()) == 1, "the other calls to end")
     link = proxy.alive()[0]
-    one.standby.pause()
-    with one.connected() as client:
+    pair.standby.pause()
+    with pair.connected() as client:
         for number in range(5):
             client.publish(f"missed/{number}", b"alone", 1, retain=True)
-    one.until(lambda: is_alone(one), "the primary to go on alone")
+    pair.until(lambda: is_alone(pair), "the primary to go on alone")
     # The standby's timeout is over, so it reads only what is there when it wakes.
-    one.until(lambda: one.standby.name in link.drained, "the last words of the primary to pass")
-    one.standby.go_on()
-    one.until(lambda: one.standby.status()["replication"]["outdated"], "the standby to know")
+    pair.until(lambda: pair.standby.name in link.drained, "the last words of the primary to pass")
+    pair.standby.go_on()
+    pair.until(lambda: pair.standby.status()["replication"]["outdated"], "the standby to know")
 
 
 def test_a_standby_that_missed_something_leads_only_if_it_is_forced(pair, proxy):

@@ -26,9 +26,9 @@ def expect_report(node):
     assert value(metrics(node), "tandemq_disk_stalled_seconds") > 0
 
 
-def await_progress(one, flow):
+def await_progress(pair, flow):
     before = flow.acknowledged + flow.window
-    one.until(lambda: flow.acknowledged > before, "acknowledgements")
+    pair.until(lambda: flow.acknowledged > before, "acknowledgements")
 
 
 @pytest.mark.parametrize("killed", [False, True], ids=["thawed", "killed"])
@@ -109,10 +109,10 @@ def test_a_standby_whose_disk_hangs_is_left_behind_and_says_why(on_disks, pair):
 
 
 def test_a_single_node_reports_the_stall_and_continues_afterwards(on_disks, daemon):
-    one = on_disks(daemon("--replication.timeout_ms=1000", ANY_PORT))
-    with one.connected() as client:
-        with one.disk.frozen():
+    broker = on_disks(daemon("--replication.timeout_ms=1000", ANY_PORT))
+    with broker.connected() as client:
+        with broker.disk.frozen():
             client.send(wire.publish("held", b"1", 1, 1, True))
-            expect_report(one)
+            expect_report(broker)
         client.expect(wire.PUBACK, packet_id=1)
-    wait_until(lambda: ask_health(one, "primary")[0] == 200, "the end of the stall", one.text)
+    wait_until(lambda: ask_health(broker, "primary")[0] == 200, "the end of the stall", broker.text)

@@ -40,8 +40,8 @@ class Holders:
         say(self.directories[host], "claim", text)
 
     def text(self):
-        return "\n".join(f"--- {host}\n{one.text()[-3000:]}"
-                         for host, one in self.keepalived.items())
+        return "\n".join(f"--- {host}\n{keepalived.text()[-3000:]}"
+                         for host, keepalived in self.keepalived.items())
 
     def await_on(self, *hosts):
         wait_until(lambda: self.network.holders() == list(hosts),

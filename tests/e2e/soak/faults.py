@@ -280,7 +280,8 @@ class Faults:
         def receive(name):
             with Probe(site) as probe:
                 assert probe.log_in(*login, session=name), f"{name} cannot log in"
-                probe.read_until(lambda messages: token in [one.payload for one in messages])
+                probe.read_until(lambda messages: token in [message.payload
+                                                            for message in messages])
 
         with self._fleet(node) as login:
             plant.ctl(node, "import", "/root/fleet.jsonl", "--replace")
@@ -334,8 +335,8 @@ class Faults:
         """The MQTT 3 devices have to wait. The MQTT 5 devices stay away, because one that had a
         message refused and the next one accepted would itself change their order."""
         plant, load = self.plant, self.load
-        absent = [one for one in load.publishers
-                  if one.site is load.pair and one.version == wire.V5]
+        absent = [publisher for publisher in load.publishers
+                  if publisher.site is load.pair and publisher.version == wire.V5]
 
         def accepts():
             self._fill(*plant.nodes)

@@ -80,7 +80,8 @@ class Ledger:
         if number > highest + 1 and self.is_strict:
             self.violations.append(f"lost or out of order: {what} follows message {highest}")
         elif number > highest + 1:
-            self.skipped.update([(destination, topic, one) for one in range(highest + 1, number)])
+            self.skipped.update([(destination, topic, missed)
+                                 for missed in range(highest + 1, number)])
         elif (destination, topic, number) in self.skipped:
             self.anomalies.append((LATE, what))
             self.skipped.remove((destination, topic, number))
@@ -126,7 +127,7 @@ class Ledger:
         self.revoked.add((user, right))
 
     def forget(self, user):
-        self.revoked = {one for one in self.revoked if one[0] != user}
+        self.revoked = {revocation for revocation in self.revoked if revocation[0] != user}
 
     def verify_right(self, user, right, works):
         is_revoked = (user, right) in self.revoked

@@ -92,7 +92,8 @@ class Load:
         self.plant.stack.callback(thread.join, 10)
 
     async def _run_clients(self):
-        work = [*(one.stay_connected(self.rng) for one in (*self.publishers, *self.subscribers)),
+        work = [*(client.stay_connected(self.rng)
+                  for client in (*self.publishers, *self.subscribers)),
                 *map(self._measure, self.publishers)]
         tasks = list(map(asyncio.create_task, work))
         while not self.ends.is_set():

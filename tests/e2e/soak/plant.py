@@ -136,9 +136,9 @@ class Plant:
     def _install(self, packages, settings):
         debs = fetched(self.nodes[0], self.directory / "debs", "librdkafka1", "libpq5")
         for package in packages:
-            for one in (package, with_higher_version(package, self.directory)):
-                (debs / version_of(one)).mkdir(exist_ok=True)
-                shutil.copy(one, debs / version_of(one))
+            for deb in (package, with_higher_version(package, self.directory)):
+                (debs / version_of(deb)).mkdir(exist_ok=True)
+                shutil.copy(deb, debs / version_of(deb))
         self.versions = sorted(path.parent.name for path in debs.glob("*/tandemq_*.deb"))
 
         def prepare(machine):

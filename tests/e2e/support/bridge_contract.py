@@ -380,7 +380,7 @@ class Contract:
         fence, found = unique("fence"), {}
         with client:
             client.connect()
-            client.send(wire.subscribe([(one, 0) for one in (*topics, fence)], version=wire.V311))
+            client.send(wire.subscribe([(name, 0) for name in (*topics, fence)], version=wire.V311))
             while (packet := client.receive()).topic != fence:
                 if packet.type == wire.SUBACK:
                     time.sleep(POLL_S)  # In aedes the fence can overtake the retained messages.

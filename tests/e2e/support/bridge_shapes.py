@@ -69,12 +69,13 @@ class Site:
 
     def read(self):
         while self.subscriber.early or self.subscriber.buffer or self.subscriber.has_input():
-            one = self.subscriber.take()
-            if one.topic.startswith("fence/"):
-                self.fences[one.topic] = int(one.payload)
-            elif not one.retain:  # Mosquitto repeats retained messages, so only the last counts.
-                self.received[self.name, one.topic, one.payload.decode().strip(),
-                              f"QoS {one.qos}", "content_type" in one.props] += 1
+            message = self.subscriber.take()
+            if message.topic.startswith("fence/"):
+                self.fences[message.topic] = int(message.payload)
+            elif not message.retain:
+                # Mosquitto repeats retained messages, so only the last counts.
+                self.received[self.name, message.topic, message.payload.decode().strip(),
+                              f"QoS {message.qos}", "content_type" in message.props] += 1
 
     def flush_to(self, other):
         """Waits until a message has crossed that was published after all earlier ones."""
@@ -94,9 +95,9 @@ class Site:
             client.connect()
             client.subscribe(*EVERYTHING)
             client.publish("fence/retained", "0")
-            while (one := client.take()).topic != "fence/retained":
-                if one.retain:
-                    retained[self.name, one.topic, one.payload.decode(), "retained"] += 1
+            while (message := client.take()).topic != "fence/retained":
+                if message.retain:
+                    retained[self.name, message.topic, message.payload.decode(), "retained"] += 1
         return self.received + retained
 
 
@@ -160,8 +161,8 @@ def played(shape, directory, port, tls, start_edge):
         edge = Site("edge", start_edge(stack).port, stack)
 
         def flush():
-            for one, other in ((edge, hub), (hub, edge)) * 2:  # The second round brings echoes.
-                one.flush_to(other)
+            for source, target in ((edge, hub), (hub, edge)) * 2:  # The second round brings echoes.
+                source.flush_to(target)
 
         def outcome():
             flush()
@@ -198,7 +199,8 @@ def compare_with_mosquitto(daemon, tmp_path, shape):
     with played(shape, tmp_path / "before", port, tls, start_mosquitto) as outcome:
         before = outcome()
     for here, there in (("hub", "edge"), ("edge", "hub")):
-        assert any(one[0] == here and one[2] == f"qos1 from {there}" for one in before), before
+        assert any(delivery[0] == here and delivery[2] == f"qos1 from {there}"
+                   for delivery in before), before
 
     done = Ctl(tmp_path / "no.sock").run("import", "mosquitto", "--no-db",
                                          f"--conf={tmp_path / 'mosquitto.conf'}",
@@ -220,7 +222,7 @@ def compare_with_mosquitto(daemon, tmp_path, shape):
         def differs_as_reported():
             nonlocal after
             after = outcome()
-            payloads = {one[2] for one in (before - after) + (after - before)}
+            payloads = {delivery[2] for delivery in (before - after) + (after - before)}
             return set(shape.differs) == {
                 next(filter(payload.startswith, shape.differs), payload) for payload in payloads}
 

@@ -18,10 +18,10 @@ STATE = "$SYS/broker/connection/+/state"
 
 
 class Address:
-    """Stands in for a virtual IP address: forwards clients to the serving node of `one`."""
+    """Stands in for a virtual IP address: forwards clients to the serving node of `broker`."""
 
-    def __init__(self, one, port=0):
-        self.one, self.links = one, []
+    def __init__(self, broker, port=0):
+        self.broker, self.links = broker, []
         self._listener = socket.create_server(("127.0.0.1", port))
         self.port = self._listener.getsockname()[1]
         threading.Thread(target=self._accept, daemon=True).start()
@@ -33,7 +33,7 @@ class Address:
             except OSError:
                 return  # The listener was closed.
             try:
-                callee = socket.create_connection(("127.0.0.1", self.one.port), timeout=5)
+                callee = socket.create_connection(("127.0.0.1", self.broker.port), timeout=5)
             except OSError:
                 caller.close()
                 continue
@@ -164,8 +164,8 @@ class Sites:
     ROWS = ("topic sensors/# both 1", "topic up/# out 2", "topic down/# in 2",
             "topic state/edge/# out 1", "topic state/hub/# in 1")
 
-    def __init__(self, directory, one, *lines):
-        self.one, self.address = one, Address(one)
+    def __init__(self, directory, broker, *lines):
+        self.broker, self.address = broker, Address(broker)
         self.edge = self.make_edge(directory, lines)
         self.hub_end = End("hub", self.address.port, "sensors/#", "up/#", "state/#")
         self.edge_end = End("edge", self.edge.port, "sensors/#", "down/#", "state/#")
@@ -215,11 +215,11 @@ class Sites:
     def survive(self, *harms):
         """Messages flow before and after each harm; none is lost."""
         for harm in harms:
-            self.one.await_sync()
+            self.broker.await_sync()
             self.burst()
             harm()
-            if harm == self.one.kill:  # pylint: disable=comparison-with-callable
-                self.one.launch()
+            if harm == self.broker.kill:  # pylint: disable=comparison-with-callable
+                self.broker.launch()
             self.burst()
             self.check()
 
@@ -228,9 +228,9 @@ class Sites:
         for end in (self.edge_end, self.hub_end):
             end.settle()
         for end, other in ((self.edge_end, self.hub_end), (self.hub_end, self.edge_end)):
-            wait_until(lambda e=end, o=other: all(o.seen[one] for one in e.sent),
+            wait_until(lambda e=end, o=other: all(o.seen[item] for item in e.sent),
                        f"what the {end.name} has published",
-                       lambda e=end, o=other: sorted(one for one in e.sent if not o.seen[one]))
+                       lambda e=end, o=other: sorted(item for item in e.sent if not o.seen[item]))
         wait_until(lambda: self.edge_end.retained == self.hub_end.retained, "equal retained messages",
                    lambda: f"edge only: {self.edge_end.retained.items() - self.hub_end.retained.items()}"
                            f"\nhub only: {self.hub_end.retained.items() - self.edge_end.retained.items()}")
@@ -240,9 +240,9 @@ class Sites:
             # would double them all.
             twice = [message for message in end.sent if end.first[message] > 1]
             assert len(twice) <= 10 * (1 + self.number // 100), f"came back to the {end.name}: {twice}"
-            for one in end.sent:
-                if one[0] in ("up/x", "down/x"):
-                    assert other.seen[one] == 1, f"{one}: {other.seen[one]} times"
+            for item in end.sent:
+                if item[0] in ("up/x", "down/x"):
+                    assert other.seen[item] == 1, f"{item}: {other.seen[item]} times"
 
     def close(self):
         for end in (self.hub_end, self.edge_end):

@@ -29,31 +29,31 @@ def write_bridge(path, port, *rows, more=(), scheme="mqtt", query=""):
     return path
 
 
-def listed(one):
+def listed(broker):
     """Returns the row of the bridge, or None. The command fails while the bridges are busy."""
-    rows = wait_until(lambda: one.ask_rows("bridge list"), "'bridge list'", one.text)
+    rows = wait_until(lambda: broker.ask_rows("bridge list"), "'bridge list'", broker.text)
     return next((row for row in rows if row.get("name") == "west"), None)
 
 
-def bridge_of(one):
-    return wait_until(lambda: listed(one), "the bridge to be listed", one.text)
+def bridge_of(broker):
+    return wait_until(lambda: listed(broker), "the bridge to be listed", broker.text)
 
 
-def await_connected(one):
-    wait_until(lambda: bridge_of(one)["state"] == "connected", "the bridge", one.text)
+def await_connected(broker):
+    wait_until(lambda: bridge_of(broker)["state"] == "connected", "the bridge", broker.text)
 
 
-def show(one):
-    return wait_until(lambda: one.ask("bridge show", name="west"), "'bridge show'", one.text)
+def show(broker):
+    return wait_until(lambda: broker.ask("bridge show", name="west"), "'bridge show'", broker.text)
 
 
-def act(one, *words):
-    return ctl_of(one).record("bridge", *words, "west")
+def act(broker, *words):
+    return ctl_of(broker).record("bridge", *words, "west")
 
 
-def pause(one):
-    act(one, "pause")
-    wait_until(lambda: bridge_of(one)["state"] == "paused", "the pause", one.text)
+def pause(broker):
+    act(broker, "pause")
+    wait_until(lambda: bridge_of(broker)["state"] == "paused", "the pause", broker.text)
 
 
 @pytest.fixture(name="edge")

@@ -329,13 +329,13 @@ class Subscriber(Peer):
             self.send(wire.unsubscribe(names, self.ask_id, version=self.version))
 
     def on_suback(self, packet):
-        for one in self.answered(packet, wire.SUBSCRIBE):
-            one.spans[-1].on_at = now()
+        for subscription in self.answered(packet, wire.SUBSCRIBE):
+            subscription.spans[-1].on_at = now()
         assert set(packet.codes) == {self.reader.qos}, f"another QoS was granted: {packet}"
 
     def on_unsuback(self, packet):
-        for one in self.answered(packet, wire.UNSUBSCRIBE):
-            one.spans[-1].off_at = now()
+        for subscription in self.answered(packet, wire.UNSUBSCRIBE):
+            subscription.spans[-1].off_at = now()
 
     def answered(self, packet, packet_type):
         assert self.asking and self.asking[0] == packet_type and packet.packet_id == self.ask_id, (
@@ -384,8 +384,9 @@ class Churner(Subscriber):
         while True:
             await asyncio.sleep(rng.uniform(0.02, 0.4))
             if not (self.load.resting or self.asking) and self.online:
-                one = rng.choice(self.reader.subscriptions[1:])
-                self.ask(wire.UNSUBSCRIBE if one.is_on() else wire.SUBSCRIBE, [one])
+                subscription = rng.choice(self.reader.subscriptions[1:])
+                self.ask(wire.UNSUBSCRIBE if subscription.is_on() else wire.SUBSCRIBE,
+                         [subscription])
 
 
 class RetainedWatcher(Peer):
@@ -406,7 +407,8 @@ class RetainedWatcher(Peer):
                         topic.acknowledged == len(topic.messages) and
                         not topic.last_acknowledged().deletes()}
         filters = sorted({name.split("/", 1)[0] + "/#" for name in self.topics})
-        self.send(wire.subscribe([(one, 1) for one in filters], 1, version=self.version))
+        self.send(wire.subscribe([(topic_filter, 1) for topic_filter in filters], 1,
+                                 version=self.version))
 
     def on_suback(self, packet):
         assert 0x80 not in packet.codes, f"no subscription: {packet}"

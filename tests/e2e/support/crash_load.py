@@ -222,8 +222,8 @@ class Load:
         number = len(self.fence_topic.messages) + 1
         self.publishers[0].waiting.append(self.fence_topic)
 
-        def arrived(one):
-            return one.is_idle() and one.reader.receipts["fence"].last == number
+        def arrived(load):
+            return load.is_idle() and load.reader.receipts["fence"].last == number
 
         def missing():
             return ", ".join(subscriber.name for subscriber in self.subscribers if "fence" not in
@@ -235,7 +235,7 @@ class Load:
             raise AssertionError(f"{failure}\nStill without the fence: {missing()}") from None
 
     def _check_retained(self):
-        wanted = {one.name: one.messages[-1].payload() for one in self.retained}
+        wanted = {topic.name: topic.messages[-1].payload() for topic in self.retained}
         deleted = [name for name, payload in wanted.items() if not payload]
         left = {name: payload for name, payload in wanted.items() if payload}
         with Client(self.port, host=self.host) as client:
@@ -281,9 +281,9 @@ async def busy_moment(load):
             publisher.pump()
 
 
-def run_load(one, harm, rate=RATE):
+def run_load(broker, harm, rate=RATE):
     """Runs the coroutine function `harm` under load, then checks that nothing was lost."""
-    load = Load(one, scale.seed(), rate)
+    load = Load(broker, scale.seed(), rate)
 
     async def course():
         await load.begin()

@@ -46,11 +46,11 @@ def end(process):
     process.communicate()
 
 
-def ctl_of(one):
-    return Ctl(one.directory / "admin.sock")
+def ctl_of(broker):
+    return Ctl(broker.directory / "admin.sock")
 
 
-def dropped(one):
+def dropped(broker):
     """Messages dropped so far, by reason."""
-    counts = one.ask("status")["dropped"]
+    counts = broker.ask("status")["dropped"]
     return {reason: count for reason, count in counts.items() if count and reason != "total"}

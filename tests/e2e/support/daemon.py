@@ -150,26 +150,26 @@ def on_disk_of(size, directory):
 def stop_and_remove(started):
     """Ends what a fixture has started. All of it is removed even if a stop fails."""
     try:
-        for one in started:
-            one.stop()
+        for deployment in started:
+            deployment.stop()
     finally:
-        for one in started:
-            one.remove()
+        for deployment in started:
+            deployment.remove()
 
 
 @contextlib.contextmanager
-def frozen(one):
+def frozen(broker):
     """Stops the daemon inside the `with` block, so that all input reaches it at once afterwards."""
     def is_stopped(thread):
         return (thread / "stat").read_text().rpartition(") ")[2].startswith("T")
 
-    threads = pathlib.Path(f"/proc/{one.process.pid}/task")
-    one.process.send_signal(signal.SIGSTOP)
+    threads = pathlib.Path(f"/proc/{broker.process.pid}/task")
+    broker.process.send_signal(signal.SIGSTOP)
     try:
         wait_until(lambda: all(map(is_stopped, threads.iterdir())), "all threads to stop")
         yield
     finally:
-        one.process.send_signal(signal.SIGCONT)
+        broker.process.send_signal(signal.SIGCONT)
 
 
 def run_daemon(*words):
@@ -177,11 +177,11 @@ def run_daemon(*words):
                           timeout=RUN_TIMEOUT_S)
 
 
-def hang_up(one, words):
+def hang_up(broker, words):
     """Sends SIGHUP, and waits for the result in the log."""
-    said = one.text().count(words)
-    one.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: one.text().count(words) > said)
+    said = broker.text().count(words)
+    broker.process.send_signal(signal.SIGHUP)
+    wait_until(lambda: broker.text().count(words) > said)
 
 
 def refusal(tmp_path, *options):

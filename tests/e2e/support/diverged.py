@@ -11,17 +11,17 @@ def tails(node):
     return node.ask_rows("diverged list")
 
 
-def force_b(one, alone):
+def force_b(pair, alone):
     """Leaves `a` stopped, with records that `b` lacks. Returns the result of `alone(a)`."""
-    a, b = one.nodes
+    a, b = pair.nodes
     with a.connected(client_id="reader", clean=False, props=KEEP) as reader:
         reader.subscribe(("t/#", 2), ("spBv1.0/#", 1))
-    one.await_sync()
+    pair.await_sync()
     b.kill()
     result = alone(a)
     a.kill()
     b.launch()
-    one.promote(b, "--force")
+    pair.promote(b, "--force")
     b.await_port()
     with b.connected() as sender:
         sender.publish("t/x", b"meanwhile", 1)
@@ -29,19 +29,19 @@ def force_b(one, alone):
     return result
 
 
-def await_problem(one, pattern):
+def await_problem(pair, pattern):
     """Waits until the problem set_aside matches on both nodes."""
-    for node in one.nodes:
-        one.until(lambda: re.fullmatch(pattern, node.problem("set_aside")),
-                  f"'{pattern}' on {node.name}")
+    for node in pair.nodes:
+        pair.until(lambda: re.fullmatch(pattern, node.problem("set_aside")),
+                   f"'{pattern}' on {node.name}")
 
 
-def set_aside(one, alone):
+def set_aside(pair, alone):
     """Returns the result of `alone(a)`, once `a` follows `b` and both report the problem."""
-    result = force_b(one, alone)
-    one.nodes[0].launch()
-    one.await_sync()
-    await_problem(one, "a: .*")
+    result = force_b(pair, alone)
+    pair.nodes[0].launch()
+    pair.await_sync()
+    await_problem(pair, "a: .*")
     return result
 
 
@@ -57,8 +57,8 @@ def publishing(*topics, payload=b""):
     return publish
 
 
-def expect_messages(one, *payloads):
-    with one.connected(client_id="reader", clean=False, props=KEEP) as reader:
+def expect_messages(pair, *payloads):
+    with pair.connected(client_id="reader", clean=False, props=KEEP) as reader:
         for payload in ("meanwhile", *payloads):
             reader.take(payload)
         reader.expect_silence()

@@ -20,8 +20,8 @@ def examine(node, *words):
 
 
 def has(node, check, state, words, *options):
-    return any(one == state and words in text
-               for one, text in examine(node, *options).get(check, []))
+    return any(reported == state and words in text
+               for reported, text in examine(node, *options).get(check, []))
 
 
 def await_finding(node, check, state, words):

@@ -49,8 +49,8 @@ def parse(text):
             key = (suffix, labels_of(found[2] or ""))
             assert key not in family.samples, f"twice: {line}"
             family.samples[key] = float(found[3])
-    for one in families.values():
-        check(one)
+    for parsed in families.values():
+        check(parsed)
     return families
 
 

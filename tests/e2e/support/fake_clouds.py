@@ -85,11 +85,11 @@ class Hetzner(_Cloud):
             return 403, {"error": {"code": "token_readonly"}}
         if found := re.fullmatch(r"/v1/floating_ips\?per_page=50&page=([12])", request.path):
             # Another address fills the first page.
-            one, next_page = ({"id": 6, "ip": "203.0.113.99", "server": 101}, 2)
+            floating_ip, next_page = ({"id": 6, "ip": "203.0.113.99", "server": 101}, 2)
             if found[1] == "2":
-                one = {"id": 7, "ip": self.address, "server": self.SERVERS.get(self.holder)}
+                floating_ip = {"id": 7, "ip": self.address, "server": self.SERVERS.get(self.holder)}
                 next_page = None
-            return 200, {"floating_ips": [{**one, "home_location": {"id": 1}}],
+            return 200, {"floating_ips": [{**floating_ip, "home_location": {"id": 1}}],
                          "meta": {"pagination": {"next_page": next_page}}}
         if (request.command, request.path) == ("POST", "/v1/floating_ips/7/actions/assign"):
             [target] = [name for name, server in self.SERVERS.items()

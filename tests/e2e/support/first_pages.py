@@ -35,22 +35,22 @@ def machine_commands(page):
 def type_tutorial(a, b):
     """Types the tutorial on two bare machines, and checks the output that it shows."""
     machines, outputs = {"a": a, "b": b}, []
-    for one in (a, b):
-        one.copy(built_package(), "/root")
+    for machine in (a, b):
+        machine.copy(built_package(), "/root")
     with contextlib.ExitStack() as waiting:
         for name, command in machine_commands(TUTORIAL):
-            one, words = machines[name], command.split()
+            machine, words = machines[name], command.split()
             if command.startswith("tandemqctl pair create"):
-                create, join = waiting.enter_context(creating(one, *words[2:]))
+                create, join = waiting.enter_context(creating(machine, *words[2:]))
             elif command.startswith("tandemqctl pair join"):
                 assert words[1:-1] == join[:-1]  # Only the code differs.
-                one.run("tandemqctl", *join)
+                machine.run("tandemqctl", *join)
                 created = create.communicate(timeout=TIMEOUT_S)[0]
                 assert create.returncode == 0, created
                 waiting.close()
             else:
                 reply = "".join(text for key, text in REPLIES.items() if command.startswith(key))
-                outputs.append(one.run("sh", "-c", f"cd && {command}", input=reply))
+                outputs.append(machine.run("sh", "-c", f"cd && {command}", input=reply))
     for shown in blocks_of(TUTORIAL, output=True):
         assert shown in outputs, outputs
     [console] = re.findall(r"`(https://.*?)`", (ROOT / TUTORIAL).read_text())

@@ -12,11 +12,11 @@ FILLER = b"tandemq." * 16384
 
 
 class Flow:
-    """Numbered messages with QoS 1 to one topic, each sent again until it is acknowledged. `one`
-    says the port: a daemon or a pair."""
+    """Numbered messages with QoS 1 to one topic, each sent again until it is acknowledged.
+    `broker` says the port: a daemon or a pair."""
 
-    def __init__(self, one, topic="flow", size=1000, window=16, rate=None, retain=False):
-        self.one, self.topic, self.size, self.window = one, topic, size, window
+    def __init__(self, broker, topic="flow", size=1000, window=16, rate=None, retain=False):
+        self.broker, self.topic, self.size, self.window = broker, topic, size, window
         self.rate, self.retain = rate, retain  # `rate` is messages a second.
         self.name = unique("flow")
         self.sent = self.acknowledged = 0
@@ -46,7 +46,7 @@ class Flow:
         began = time.monotonic()
         while not self._is_abandoned and (self._flight or not self._over.is_set()):
             try:
-                with Client(self.one.port) as client:
+                with Client(self.broker.port) as client:
                     client.connect(self.name, clean=False, props={"session_expiry": 3600})
                     self._again(client)
                     self._publish(client, began)
@@ -93,9 +93,9 @@ class Flow:
 class Queue:
     """A session that is away and gets all messages of a flow."""
 
-    def __init__(self, one, topic="flow"):
+    def __init__(self, broker, topic="flow"):
         self.topic, self.name = topic, unique("queue")
-        with Client(one.port) as client:
+        with Client(broker.port) as client:
             self._connect(client)
             client.subscribe((topic, 1))
             client.disconnect()
@@ -104,9 +104,9 @@ class Queue:
         return client.connect(self.name, clean=False,
                               props={"session_expiry": 3600, "receive_max": 1000})
 
-    def expect_all(self, one, flow):
+    def expect_all(self, broker, flow):
         """Checks that the current primary has every message of the flow, intact and in order."""
-        with Client(one.port) as client:
+        with Client(broker.port) as client:
             assert self._connect(client).session_present, "the session is lost"
             number = 0
             while number < flow.acknowledged:

@@ -34,30 +34,30 @@ class LongLine:
             except OSError:
                 caller.close()
                 continue
-            for one, other in ((caller, callee), (callee, caller)):
+            for source, target in ((caller, callee), (callee, caller)):
                 on_its_way = queue.Queue()
                 for work in (self._read, self._write):
-                    threading.Thread(target=work, args=(one, other, on_its_way),
+                    threading.Thread(target=work, args=(source, target, on_its_way),
                                      daemon=True).start()
 
-    def _read(self, one, _, on_its_way):
+    def _read(self, source, _, on_its_way):
         data = b"?"
         while data:
             try:
-                data = one.recv(1 << 16)
+                data = source.recv(1 << 16)
             except OSError:
                 data = b""
             on_its_way.put((time.monotonic() + self.delay_s, data))
 
-    def _write(self, one, other, on_its_way):
+    def _write(self, source, target, on_its_way):
         with contextlib.suppress(OSError):
             while True:
                 due, data = on_its_way.get()
                 time.sleep(max(due - time.monotonic(), 0))
                 if not data:
                     break
-                other.sendall(data)
-        for end in (one, other):
+                target.sendall(data)
+        for end in (source, target):
             with contextlib.suppress(OSError):
                 end.shutdown(socket.SHUT_RDWR)
 
@@ -90,8 +90,8 @@ class Sites:
         """A former node of the pair has the secret, any other follower only the key."""
         proof = (f"--follower.key_file={self.key}" if name == "far"
                  else f"--replication.secret_file={self.pair.secret}")
-        ports = [self.lines[one].port if one in self.lines else self.follower_ports[one]
-                 for one in followed]
+        ports = [self.lines[node].port if node in self.lines else self.follower_ports[node]
+                 for node in followed]
         return Node(name, (*(f"--follower.of=127.0.0.1:{port}" for port in ports),
                            proof, self.listener(name), *long_timeouts(self.options), *self.options))
 
@@ -151,10 +151,10 @@ class Sites:
             self.pair.remove()
 
 
-def numbers_for(queue, one, last):
-    """Returns the message numbers, up to `last`, that `one` has queued for the offline session."""
+def numbers_for(queue, broker, last):
+    """Returns the message numbers, up to `last`, that `broker` holds for the offline session."""
     numbers = set()
-    with Client(one.port) as client:
+    with Client(broker.port) as client:
         ack = client.connect(queue.name, clean=False,
                              props={"session_expiry": 3600, "receive_max": 1000})
         assert ack.session_present, "the session is lost"

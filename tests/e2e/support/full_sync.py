@@ -12,10 +12,10 @@ def forgotten(node):
     return info["first_lsn"] > 1 and info["tables_at"] == info["last_lsn"]
 
 
-def fill(one, queue_topic, count, size):
-    queue = Queue(one, queue_topic)
-    with Flow(one, queue_topic, size, window=20) as flow:
-        one.until(lambda: flow.acknowledged >= count, f"{count} messages", timeout_s=240)
+def fill(pair, queue_topic, count, size):
+    queue = Queue(pair, queue_topic)
+    with Flow(pair, queue_topic, size, window=20) as flow:
+        pair.until(lambda: flow.acknowledged >= count, f"{count} messages", timeout_s=240)
     return queue, flow
 
 

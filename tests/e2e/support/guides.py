@@ -57,10 +57,10 @@ def commands_under(guide, heading):
     return re.findall(r"^((?:[ab]|far)(?=#)|\$)#? (.*)$", text, re.MULTILINE)
 
 
-def creating_by_guide(one, guide, option):
+def creating_by_guide(machine, guide, option):
     """Types the guide's `pair create` that has the option, as creating() does."""
     [command] = [command for _, command in commands_of(guide) if option in command]
-    return creating(one, *command.removeprefix("tandemqctl pair ").split())
+    return creating(machine, *command.removeprefix("tandemqctl pair ").split())
 
 
 def pair_up_by_guide(a, b, guide, option):
@@ -73,6 +73,8 @@ def pair_up_by_guide(a, b, guide, option):
 
 
 def await_good(*nodes):
-    for one in nodes:
-        wait_until(lambda one=one: one.call("tandemqctl", "health").returncode == 0, "good health",
-                   lambda one=one: one.call("tandemqctl", "status").stdout + one.text())
+    for machine in nodes:
+        wait_until(lambda machine=machine: machine.call("tandemqctl", "health").returncode == 0,
+                   "good health",
+                   lambda machine=machine:
+                       machine.call("tandemqctl", "status").stdout + machine.text())

@@ -88,23 +88,24 @@ def chart_values():
         yield f"chart {field}"
 
 
-def audit_fields(one):
+def audit_fields(broker):
     """Causes the common audit events on a broker with the content of a release sample, and then
     stops it to complete its audit trail."""
-    with Client(one.port, login=(LOGIN[0], "wrong")) as client:
+    with Client(broker.port, login=(LOGIN[0], "wrong")) as client:
         client.connect("intruder", reason=BAD_USER_NAME_OR_PASSWORD)
-    with visit(one, "curious") as client:
+    with visit(broker, "curious") as client:
         client.subscribe("office/#")
         client.publish("office/door", "open", 1)
         client.disconnect()
-    Admin(one, **ACCOUNT).rows("clients list")
-    one.ask_rows("clients list")
-    one.stop()
-    for line in (one.directory / "audit.log").read_text().splitlines():
+    Admin(broker, **ACCOUNT).rows("clients list")
+    broker.ask_rows("clients list")
+    broker.stop()
+    for line in (broker.directory / "audit.log").read_text().splitlines():
         record = json.loads(line)
         yield from (f"audit {record['event']} {field}" for field in record)
 
 
-def interfaces(one):
-    """Returns the lines as a set. It stops the broker `one`; see audit_fields()."""
-    return {*settings(), *commands(), *http_api(), *metrics(), *chart_values(), *audit_fields(one)}
+def interfaces(broker):
+    """Returns the lines as a set. It stops `broker`; see audit_fields()."""
+    return {*settings(), *commands(), *http_api(), *metrics(), *chart_values(),
+            *audit_fields(broker)}

@@ -312,14 +312,15 @@ class Kafka:
 
         def read_all():
             while unfinished and (message := consumer.poll(0.1)) is not None:
-                for one in (message, *consumer.consume(READ_AT_ONCE, 0)):
-                    error, index = one.error(), one.partition()
+                for fetched in (message, *consumer.consume(READ_AT_ONCE, 0)):
+                    error, index = fetched.error(), fetched.partition()
                     assert not error or error.code() == error._PARTITION_EOF, error
-                    if one.offset() >= ranges[index][1]:
+                    if fetched.offset() >= ranges[index][1]:
                         unfinished.discard(index)
                     elif not error:
-                        found[index].append(Record(one.key(), one.value(), one.headers() or [],
-                                                   one.timestamp()[1], index, one.offset()))
+                        found[index].append(Record(fetched.key(), fetched.value(),
+                                                   fetched.headers() or [], fetched.timestamp()[1],
+                                                   index, fetched.offset()))
             return not unfinished
 
         try:

@@ -218,8 +218,8 @@ async def strike(load, site, name, fault):
     await fault(load, site)
     await load.flow()
     print(f"flows after {load.age_s() - began_s:5.2f} s", flush=True)
-    for one in load.sites:
-        assert all(sink.is_alive() for sink in one.sinks.values()), load.story(one.text())
+    for place in load.sites:
+        assert all(sink.is_alive() for sink in place.sinks.values()), load.story(place.text())
 
 
 async def play(names, load):

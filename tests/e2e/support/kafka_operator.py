@@ -131,8 +131,8 @@ class Site:
 
 @pytest.fixture(scope="module")
 def kafka_server():
-    with Kafka() as one:
-        yield one
+    with Kafka() as cluster:
+        yield cluster
 
 
 @pytest.fixture

@@ -50,9 +50,9 @@ class Partition:
         if epoch is not None:  # An unknown producer may begin with any sequence number.
             check(header.epoch >= epoch, Error.INVALID_PRODUCER_EPOCH)
             recent = recent if header.epoch == epoch else []
-            for one in recent:
-                if (one.sequence, one.count) == (header.sequence, header.count):
-                    return one.offset
+            for earlier in recent:
+                if (earlier.sequence, earlier.count) == (header.sequence, header.count):
+                    return earlier.offset
             expected = recent[-1].sequence + recent[-1].count if recent else 0
             check(header.sequence == expected, Error.OUT_OF_ORDER_SEQUENCE_NUMBER)
         recent = [*recent, Written(header.sequence, header.count, self.end)]
@@ -89,9 +89,11 @@ class Partition:
             chosen.append(self.batches[index])
         aborted = []
         if chosen and committed_only:
-            index = bisect.bisect_left(self.aborted, offset, key=lambda one: one.marker)
-            aborted = [(one.producer_id, one.first) for one in self.aborted[index:]
-                       if one.first < chosen[-1].end]
+            index = bisect.bisect_left(self.aborted, offset,
+                                       key=lambda transaction: transaction.marker)
+            aborted = [(transaction.producer_id, transaction.first)
+                       for transaction in self.aborted[index:]
+                       if transaction.first < chosen[-1].end]
         return b"".join(batch.data for batch in chosen), aborted
 
     def find(self, time_ms, committed_only):

@@ -114,7 +114,7 @@ class Fields:
         return tuple(field_type.read(stream) for field_type in self.types)
 
     def write(self, values):
-        return b"".join(one.write(value) for one, value in zip(self.types, values, strict=True))
+        return b"".join(field.write(value) for field, value in zip(self.types, values, strict=True))
 
 
 class Array:

@@ -88,7 +88,7 @@ def conda_tools():
 def _own_cgroups():
     """Returns the directory of this process's cgroup in each mounted hierarchy."""
     mounts = [line.split() for line in pathlib.Path("/proc/mounts").read_text().splitlines()]
-    mounts = [one for one in mounts if one[1].startswith(str(CGROUPS))]
+    mounts = [entry for entry in mounts if entry[1].startswith(str(CGROUPS))]
     found = []
     for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines():
         _, controllers, path = line.split(":", 2)

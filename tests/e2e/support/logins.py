@@ -49,12 +49,12 @@ def written(path, text):
     return path
 
 
-def reload(one):
+def reload(broker):
     """Sends SIGHUP, and waits until the reload has finished."""
     words = "users and rights were read again"
-    said = one.text().count(words)
-    one.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: one.text().count(words) > said, "the end of the reload", one.text)
+    said = broker.text().count(words)
+    broker.process.send_signal(signal.SIGHUP)
+    wait_until(lambda: broker.text().count(words) > said, "the end of the reload", broker.text)
 
 
 class Scram:
@@ -95,13 +95,13 @@ def challenge_of(client):
     return packet.props["auth_data"]
 
 
-def lets_in(one, user, password):
-    with one.client() as client:
+def lets_in(broker, user, password):
+    with broker.client() as client:
         client.send(wire.connect(unique("passwd"), user=user, password=password))
         reason = client.receive().reason
     assert reason in (0, WRONG), hex(reason)
     return reason == 0
 
 
-def as_user(one, user, version=V5, **options):
-    return one.connected(version, user=user, password=f"{user}-password", **options)
+def as_user(broker, user, version=V5, **options):
+    return broker.connected(version, user=user, password=f"{user}-password", **options)

@@ -74,8 +74,8 @@ def mosquitto(tmp_path):
         return started[-1]
 
     yield start
-    for one in started:
-        one.kill()
+    for process in started:
+        process.kill()
 
 
 def move_sessions(daemon, mosquitto, sessions, messages=4):

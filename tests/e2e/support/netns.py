@@ -191,27 +191,27 @@ class Network:
 
     # --- breaking the network
 
-    def cut(self, one, other, direction="both", network="replication", percent=100):
-        """Drops `percent` of the packets from `one` to `other` ("to"), from `other` to `one`
+    def cut(self, host, other, direction="both", network="replication", percent=100):
+        """Drops `percent` of the packets from `host` to `other` ("to"), from `other` to `host`
         ("from"), or in both directions. This includes ARP, and both hosts still see a link that
         is up. heal() undoes it."""
         assert direction in ("both", "to", "from")
         if direction != "from":
-            self._drop(one, other, network, percent)
+            self._drop(host, other, network, percent)
         if direction != "to":
-            self._drop(other, one, network, percent)
+            self._drop(other, host, network, percent)
 
     def _drop(self, sender, receiver, network, percent):
         self.cuts.setdefault((receiver, network), {})[sender] = percent
         self._load_cuts(receiver, network)
 
-    def heal(self, one=None, other=None, network=None):
+    def heal(self, host=None, other=None, network=None):
         """Ends the cut between the two hosts, or all cuts."""
         for (receiver, where), senders in self.cuts.items():
-            if network not in (None, where) or one is not None and receiver not in (one, other):
+            if network not in (None, where) or host is not None and receiver not in (host, other):
                 continue
             for sender in list(senders):
-                if one is None or sender in (one, other):
+                if host is None or sender in (host, other):
                     del senders[sender]
             self._load_cuts(receiver, where)
 
@@ -551,17 +551,17 @@ class NetPair(Pair):
 
     def text(self):
         return super().text() + "".join(
-            f"\n--- keepalived {name}\n{one.text()[-2000:]}"
-            for name, one in self.keepalived.items())
+            f"\n--- keepalived {name}\n{keepalived.text()[-2000:]}"
+            for name, keepalived in self.keepalived.items())
 
 
 def end_all(started):
     """Ends pairs and networks; all of them, even if one fails to stop."""
     with contextlib.ExitStack() as stack:
-        for one in started:
-            if isinstance(one, NetPair):
-                stack.callback(one.network.close)
-                stack.callback(one.remove)
-                stack.callback(one.stop)
+        for deployment in started:
+            if isinstance(deployment, NetPair):
+                stack.callback(deployment.network.close)
+                stack.callback(deployment.remove)
+                stack.callback(deployment.stop)
             else:
-                stack.callback(one.close)
+                stack.callback(deployment.close)

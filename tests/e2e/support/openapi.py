@@ -123,7 +123,7 @@ def check(method, path, status, content_type, body):
         key = hash((method, path, status, content_type, line.translate(None, b"0123456789")))
         if key not in valid_lines:
             found = differences(method, path, status, content_type, line)
-            mismatches.update(f"{method} {path} {status}: {one}" for one in found)
+            mismatches.update(f"{method} {path} {status}: {mismatch}" for mismatch in found)
             if not found:
                 valid_lines.add(key)
 
@@ -208,7 +208,7 @@ def take_report(test):
         return None
     if path := os.environ.get("OPENAPI_MISMATCHES"):
         with open(path, "a") as file:
-            file.write("".join(f"{one}\t{test}\n" for one in found))
+            file.write("".join(f"{mismatch}\t{test}\n" for mismatch in found))
         return None
     return "\n".join(["Responses differ from docs/openapi.json. Correct "
                       "src/admin/commands/*_commands.cpp, and run 'make docs':", *found])

@@ -62,8 +62,8 @@ class Station:
                                version=self.version))
 
     def subscribe(self, *filters):
-        self.send(wire.subscribe([(one, 1) for one in filters], next(self._packet_ids),
-                                 version=self.version))
+        self.send(wire.subscribe([(topic_filter, 1) for topic_filter in filters],
+                                 next(self._packet_ids), version=self.version))
 
     def die(self):
         """Closes the socket without DISCONNECT, and stays away until `is_running` is set."""

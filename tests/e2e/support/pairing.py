@@ -47,37 +47,38 @@ def expect_files(before, *machines):
     assert not changes, "\n".join(changes)
 
 
-def interrupt(one, signal="INT"):
+def interrupt(machine, signal="INT"):
     """As Ctrl-C does in the terminal of `pair create`."""
-    one.call("pkill", f"--signal={signal}", "--exact", "tandemqctl")
+    machine.call("pkill", f"--signal={signal}", "--exact", "tandemqctl")
 
 
 @contextlib.contextmanager
-def running(one, *words):
+def running(machine, *words):
     """A command of tandemqctl that waits. It is interrupted at the end."""
-    process = subprocess.Popen([*one.words(), "tandemqctl", *words], stdout=subprocess.PIPE,
+    process = subprocess.Popen([*machine.words(), "tandemqctl", *words], stdout=subprocess.PIPE,
                                stderr=subprocess.STDOUT, text=True)
     try:
         yield process
     finally:
-        interrupt(one)
+        interrupt(machine)
         process.wait(timeout=TIMEOUT_S)
 
 
-def await_invitation(one):
+def await_invitation(machine):
     """A command closes its port during an attempt to join, and opens it again if that fails."""
-    wait_until(lambda: '"tandemqctl"' in one.run("ss", "-ltnpH"), "the port for joining", one.text)
+    wait_until(lambda: '"tandemqctl"' in machine.run("ss", "-ltnpH"), "the port for joining",
+               machine.text)
 
 
 @contextlib.contextmanager
-def creating(one, *words):
+def creating(machine, *words):
     """`pair create`, or another command that shows a code; gives its process and the words to type
     on the other machine."""
-    with running(one, "pair", *(words or ("create", f"{VIP}/24"))) as process:
+    with running(machine, "pair", *(words or ("create", f"{VIP}/24"))) as process:
         line = process.stdout.readline()
         join = re.search(r"tandemqctl (pair join \S+ \S+)$", line)
         assert join, line + process.stdout.read()
-        await_invitation(one)
+        await_invitation(machine)
         yield process, join[1].split()
 
 
@@ -91,10 +92,10 @@ def pair_up(a, b, *options, invitation=()):
     return created, joined
 
 
-def add_user(one):
-    one.run("tandemqctl", "passwd", "set", "line4", "--password-file=/etc/tandemq/passwd",
-            input=PASSWORD)
-    one.run("chown", "tandemq", "/etc/tandemq/passwd")
+def add_user(machine):
+    machine.run("tandemqctl", "passwd", "set", "line4", "--password-file=/etc/tandemq/passwd",
+                input=PASSWORD)
+    machine.run("chown", "tandemq", "/etc/tandemq/passwd")
 
 
 def serves(host, timeout_s=1):

@@ -354,13 +354,14 @@ class Plant:
 
     def expect_no_loss(self):
         self.await_service()
-        missing = [number for one in (self.sensor, *self.node_sensors) for number in one.missing()]
+        missing = [number for sensor in (self.sensor, *self.node_sensors)
+                   for number in sensor.missing()]
         assert not missing, f"{len(missing)} acknowledged messages are missing:\n{self.text()}"
 
     def overlaps(self):
         """Counts the messages that one node has acknowledged while the other did so too."""
-        one, other = self.node_sensors
-        return one.overlaps(other) + other.overlaps(one)
+        first, second = self.node_sensors
+        return first.overlaps(second) + second.overlaps(first)
 
     def expect_recovery(self):
         """Expects a whole pair that has lost nothing and never crashed. Returns its primary."""

@@ -68,11 +68,11 @@ def strict_options(directory, options):
     return added, wire.LOGIN
 
 
-def add_rules(one, rules):
+def add_rules(broker, rules):
     """Appends lines to the profile's ACL of a running daemon, and waits until they are in force."""
-    with (one.directory / "acl").open("a") as acl:
+    with (broker.directory / "acl").open("a") as acl:
         acl.write(rules + "\n")
-    reload(one)
+    reload(broker)
 
 
 def _settings_in(options):

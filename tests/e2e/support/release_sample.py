@@ -56,23 +56,23 @@ class SampleBroker(Daemon):
 
 
 @contextlib.contextmanager
-def visit(one, client_id, login=LOGIN, **options):
-    with Client(one.port, login=login) as client:
+def visit(broker, client_id, login=LOGIN, **options):
+    with Client(broker.port, login=login) as client:
         client.session_present = client.connect(client_id, **options).session_present
         yield client
 
 
-def leave_messages(one, half):
+def leave_messages(broker, half):
     """Leaves queued, in-flight, retained and bridged messages, QoS 2 state and a delayed will."""
     top = f"plant/{half}"
-    with visit(one, f"{half}-away", **PERSISTENT) as away:
+    with visit(broker, f"{half}-away", **PERSISTENT) as away:
         away.subscribe((f"{top}/queue/#", 2), props={"subscription_id": 5})
         away.disconnect()
-    with visit(one, f"{half}-member", **PERSISTENT) as member:
+    with visit(broker, f"{half}-member", **PERSISTENT) as member:
         member.subscribe((f"$share/workers/{top}/jobs", 1))
         member.disconnect()
-    with (visit(one, f"{half}-busy", **PERSISTENT) as busy,
-          visit(one, f"{half}-sender", **PERSISTENT) as sender):
+    with (visit(broker, f"{half}-busy", **PERSISTENT) as busy,
+          visit(broker, f"{half}-sender", **PERSISTENT) as sender):
         busy.subscribe((f"{top}/flight", 2))
         sender.publish(f"{top}/flight", "released", 2)
         busy.send(wire.ack(wire.PUBREC, busy.expect(wire.PUBLISH).packet_id))
@@ -87,16 +87,16 @@ def leave_messages(one, half):
         sender.send(wire.publish(f"{top}/queue/open", "once", 2, OPEN_ID))
         sender.expect(wire.PUBREC, packet_id=OPEN_ID)
     will = wire.Will(f"{top}/will", b"gone", 1, props={"will_delay": FOREVER})
-    with visit(one, f"{half}-mortal", will=will, **PERSISTENT) as mortal:
+    with visit(broker, f"{half}-mortal", will=will, **PERSISTENT) as mortal:
         mortal.drop()
     for name in ("busy", "sender", "mortal"):
-        await_away(one, f"{half}-{name}")
+        await_away(broker, f"{half}-{name}")
 
 
-def check_messages(one, half):
+def check_messages(broker, half):
     """Checks that the broker delivers everything that leave_messages() has left for clients."""
     top = f"plant/{half}"
-    with visit(one, f"{half}-sender", **PERSISTENT) as sender:
+    with visit(broker, f"{half}-sender", **PERSISTENT) as sender:
         assert sender.session_present
         sender.send(wire.publish(f"{top}/queue/open", "once", 2, OPEN_ID, dup=True))
         sender.expect(wire.PUBREC, packet_id=OPEN_ID)
@@ -104,54 +104,56 @@ def check_messages(one, half):
         sender.expect(wire.PUBCOMP, packet_id=OPEN_ID, reason=0)
         sender.publish(f"{top}/queue/new", "last", 1)
         assert sender.publish("plant/secret/recipe", "x", 1).reason == NOT_AUTHORIZED
-    with visit(one, f"{half}-away", **PERSISTENT) as away:
+    with visit(broker, f"{half}-away", **PERSISTENT) as away:
         away.take("first", topic=f"{top}/queue/text", qos=1,
                   props={**PROPERTIES, "subscription_id": [5]})
         away.take(BINARY, qos=2)
         away.take("once", qos=2)
         away.take("last")  # The repeated PUBLISH would have come before it.
-    with visit(one, f"{half}-busy", **PERSISTENT) as busy:
+    with visit(broker, f"{half}-busy", **PERSISTENT) as busy:
         busy.expect(wire.PUBREL)
         busy.take("unacknowledged", dup=True)
-    with visit(one, f"{half}-member", **PERSISTENT) as member:
+    with visit(broker, f"{half}-member", **PERSISTENT) as member:
         member.take("job")
-    with visit(one, f"{half}-watcher") as watcher:
+    with visit(broker, f"{half}-watcher") as watcher:
         watcher.subscribe((f"{top}/state", 1), (f"{top}/will", 1))
         watcher.take("running", retain=True, props=PROPERTIES)
-        with visit(one, f"{half}-mortal"):  # A clean start ends the session, so its will is due.
+        with visit(broker, f"{half}-mortal"):  # A clean start ends the session, so its will is due.
             watcher.take("gone", topic=f"{top}/will")
 
 
-def token_login(one, topics):
+def token_login(broker, topics):
     """Returns the login of a user whom only the token allows to read `topics`."""
-    return "ann", one.key.token(acl={"sub": [topics]})
+    return "ann", broker.key.token(acl={"sub": [topics]})
 
 
-def leave_additions(one, half):
+def leave_additions(broker, half):
     """Leaves the data that version 1.0 has added: a $queue subscription, a session with the topic
     rules of its token, and a published will, which is marked as one."""
     top = f"plant/{half}"
-    with visit(one, f"{half}-worker", **PERSISTENT) as worker:
+    with visit(broker, f"{half}-worker", **PERSISTENT) as worker:
         worker.subscribe((f"$queue/{top}/tasks", 1))
         worker.disconnect()
-    with visit(one, f"{half}-bearer", token_login(one, f"{top}/orders"), **PERSISTENT) as bearer:
+    with visit(broker, f"{half}-bearer", token_login(broker, f"{top}/orders"),
+               **PERSISTENT) as bearer:
         bearer.subscribe((f"{top}/orders", 1))
         bearer.disconnect()
-    with visit(one, f"{half}-observer") as observer:
+    with visit(broker, f"{half}-observer") as observer:
         observer.subscribe((f"{top}/tasks", 1))
-        with visit(one, f"{half}-lost", will=wire.Will(f"{top}/tasks", b"search", 1)) as lost:
+        with visit(broker, f"{half}-lost", will=wire.Will(f"{top}/tasks", b"search", 1)) as lost:
             lost.drop()
         observer.take("search")
 
 
-def check_additions(one, half):
+def check_additions(broker, half):
     """Checks the data of leave_additions(), and the user with a bcrypt hash."""
     top = f"plant/{half}"
-    with visit(one, f"{half}-worker", **PERSISTENT) as worker:
+    with visit(broker, f"{half}-worker", **PERSISTENT) as worker:
         worker.take("search", topic=f"{top}/tasks")
-    with visit(one, f"{half}-office") as office:  # Only the stored rules allow the delivery.
+    with visit(broker, f"{half}-office") as office:  # Only the stored rules allow the delivery.
         office.publish(f"{top}/orders", "order", 1)
-    with visit(one, f"{half}-bearer", token_login(one, f"{top}/orders"), **PERSISTENT) as bearer:
+    with visit(broker, f"{half}-bearer", token_login(broker, f"{top}/orders"),
+               **PERSISTENT) as bearer:
         bearer.take("order")
-    with visit(one, f"{half}-imported", IMPORTED_LOGIN) as imported:
+    with visit(broker, f"{half}-imported", IMPORTED_LOGIN) as imported:
         imported.ping()

@@ -17,17 +17,18 @@ def resume(broker, version, name, present=True):
     return client
 
 
-def leave_subscribed(one, version, name, topic, qos=2):
+def leave_subscribed(broker, version, name, topic, qos=2):
     """A session that is away, with a subscription."""
-    with resume(one, version, name, present=False) as client:
+    with resume(broker, version, name, present=False) as client:
         client.subscribe((topic, qos))
         client.disconnect()
 
 
-def await_away(one, name):
+def await_away(broker, name):
     """Waits until the broker has seen the end of the session's connection. With network threads, a
     later packet of another client can overtake that end."""
-    wait_until(lambda: not one.ask("clients show", client=name)["connected"], f"{name} to be away")
+    wait_until(lambda: not broker.ask("clients show", client=name)["connected"],
+               f"{name} to be away")
 
 
 def expect_time_left(message, expiry_s, since, waited_s=0):
@@ -37,8 +38,8 @@ def expect_time_left(message, expiry_s, since, waited_s=0):
     assert expiry_s - passed_s - 1 <= message.props["message_expiry"] <= expiry_s - waited_s
 
 
-def settle(one):
+def settle(broker):
     """Waits until all that the broker has received is committed, by publishing a later message.
     This is needed because a subscriber's acknowledgement does not wait for its commit."""
-    with one.connected() as client:
+    with broker.connected() as client:
         client.publish("settled", b"x", 1, retain=True)

@@ -134,7 +134,8 @@ class Host(Station):
 
     def view(self):
         """Returns the value of each node, or OFFLINE."""
-        return {name: one.value if one.is_online else OFFLINE for name, one in self.nodes.items()}
+        return {name: node.value if node.is_online else OFFLINE
+                for name, node in self.nodes.items()}
 
     def await_view(self, nodes):
         """Waits until the view equals the truth() of `nodes`, also after all messages that the

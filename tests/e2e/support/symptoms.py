@@ -31,10 +31,10 @@ def find_lines(output, texts):
     return "" if None in found else " / ".join(dict.fromkeys(found))
 
 
-def await_output(one, command, *texts):
+def await_output(broker, command, *texts):
     """Waits until `tandemqctl command` prints the texts, and returns the lines that have them."""
     def output():
-        return ctl_of(one).run(*shlex.split(command)).stdout.decode()
+        return ctl_of(broker).run(*shlex.split(command)).stdout.decode()
 
     return wait_until(lambda: find_lines(output(), texts), f"'{command}' to say {texts}", output)
 
@@ -46,13 +46,13 @@ class Symptoms:
         # By number, symptom and command: a test may run with several versions of MQTT.
         self.rows = {}
 
-    def expect(self, one, rows):
+    def expect(self, broker, rows):
         """Each row has the number of the symptom, the symptom, the arguments of `tandemqctl`, and
-        the texts that it must print for the daemon `one`; see find_lines()."""
+        the texts that it must print for `broker`; see find_lines()."""
         for number, symptom, command, *texts in rows:
             key = number, symptom, command
             self.rows[key] = Row(*key, "")  # The row stays in the table if no answer comes.
-            self.rows[key] = Row(*key, await_output(one, command, *texts))
+            self.rows[key] = Row(*key, await_output(broker, command, *texts))
 
     def answered(self, command=None):
         """The numbers of the symptoms that `command`, or any, has answered in all their forms."""

@@ -100,7 +100,7 @@ def s_client(port, *words, sends=b""):
     return (done.stdout + done.stderr).decode(errors="replace")
 
 
-def handshakes(one):
-    families = metrics(one)
+def handshakes(broker):
+    families = metrics(broker)
     return {result: value(families, "tandemq_tls_handshakes_total", result=result)
             for result in ("full", "resumed", "failed")}

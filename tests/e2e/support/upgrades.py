@@ -43,16 +43,16 @@ def await_in_sync(*nodes):
 
 
 def leader(*nodes):
-    [one] = [node for node in nodes
-             if node.call("tandemqctl", "health", "--serving").returncode == 0]
-    return one
+    [machine] = [node for node in nodes
+                 if node.call("tandemqctl", "health", "--serving").returncode == 0]
+    return machine
 
 
 def upgrade_in_any_order(a, b, directory):
     """Makes a pair of two bare machines and upgrades it. Returns for each order the longest time
     in which no client was served, in seconds."""
-    for one in (a, b):
-        one.install()
+    for machine in (a, b):
+        machine.install()
     add_user(a)
     pair_up(a, b)
     gaps = {}
@@ -61,23 +61,23 @@ def upgrade_in_any_order(a, b, directory):
     def upgrade(name, package, *nodes):
         """At the same time, as timers do it at night."""
         with Clients(a.network) as clients, concurrent.futures.ThreadPoolExecutor() as pool:
-            list(pool.map(lambda one: one.install(package), nodes))
+            list(pool.map(lambda machine: machine.install(package), nodes))
             await_in_sync(a, b)
         gaps[name] = round(clients.longest_s, 3)
 
     upgrade("the standby", packages[0], b)
     upgrade("the primary", packages[0], a)
     upgrade("both at once", packages[1], a, b)
-    one = leader(a, b)
-    other = b if one is a else a
+    machine = leader(a, b)
+    other = b if machine is a else a
     other.run("systemctl", "stop", "tandemq")
-    program = one.unit("MainPID")
+    program = machine.unit("MainPID")
     with Clients(a.network) as clients:
-        said = one.install(packages[2])
+        said = machine.install(packages[2])
     assert "the broker keeps running" in " ".join(said.split()).lower(), said
-    assert one.unit("MainPID") == program
+    assert machine.unit("MainPID") == program
     gaps["the primary, whose standby is away"] = round(clients.longest_s, 3)
     other.run("systemctl", "start", "tandemq")
     await_in_sync(a, b)
-    one.run("tandemqctl", "restart")
+    machine.run("tandemqctl", "restart")
     return gaps
