@@ -66,12 +66,12 @@ class Backlog {
     const std::int64_t begin_ns = monotonic_ns();
     while (true) {
       bool open = false;
-      for (Publisher& one : publishers_) {
+      for (Publisher& sender : publishers_) {
         const std::uint64_t due =
             std::min<std::uint64_t>(each(), due_by(monotonic_ns() - begin_ns));
-        while (one.sent_count() < due && one.unacknowledged_count() < window)
-          one.append(monotonic_ns());
-        open = open || one.unacknowledged_count() > 0 || one.sent_count() < each();
+        while (sender.sent_count() < due && sender.unacknowledged_count() < window)
+          sender.append(monotonic_ns());
+        open = open || sender.unacknowledged_count() > 0 || sender.sent_count() < each();
       }
       if (!open) break;
       if (auto turned = turn(publishers_, [] {}); !turned) return turned;
@@ -93,10 +93,10 @@ class Backlog {
         break;
       }
     }
-    for (Subscriber& one : subscribers) {
-      stats_.lost += one.lost_count(publishers_);
-      stats_.repeated += one.repeated_count();
-      if (auto flushed = one.client.flush(); !flushed) return flushed;
+    for (Subscriber& subscriber : subscribers) {
+      stats_.lost += subscriber.lost_count(publishers_);
+      stats_.repeated += subscriber.repeated_count();
+      if (auto flushed = subscriber.client.flush(); !flushed) return flushed;
     }
     return {};
   }

@@ -61,7 +61,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto own_keys = parse_jwt_keys(text);
   if (own_keys) {
     ENSURE(!own_keys->empty() && own_keys->size() <= kJwtKeysMax, "a file holds keys");
-    for (const JwtKey& one : *own_keys) (void)one.key.verify(payload, header);
+    for (const JwtKey& own_key : *own_keys) (void)own_key.key.verify(payload, header);
     (void)verify_jwt(token, *own_keys, named, kFuzzNow);
   } else {
     ENSURE(own_keys.error().text.ends_with('.'), "an error is a sentence");

@@ -64,9 +64,9 @@ void check_publish(const Record& record, std::string_view mqtt_topic) {
   if (!publish) return;
   ENSURE(is_valid_name(publish->topic) && !is_reserved(publish->topic), "the topic is allowed");
   ENSURE(publish->payload == record.value, "the payload is unchanged");
-  for (const mqtt::Property& one : publish->properties.list())
-    ENSURE(one.id != mqtt::PropertyId::user_property ||
-               (one.text != mqtt::kPositionProperty && one.text != mqtt::kReportProperty),
+  for (const mqtt::Property& property : publish->properties.list())
+    ENSURE(property.id != mqtt::PropertyId::user_property ||
+               (property.text != mqtt::kPositionProperty && property.text != mqtt::kReportProperty),
            "a record cannot pose as a position or a report");
   publish->qos = mqtt::QoS::exactly_once;
   publish->packet_id = 1;

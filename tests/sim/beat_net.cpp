@@ -23,17 +23,17 @@ void BeatNet::cut(NodeIndex towards, Instant until) {
 
 Instant BeatNet::next_due() const {
   Instant due = Instant::never();
-  for (const Datagram& one : flying_)
-    if (!frozen_[one.to]) due = std::min(due, one.due);
+  for (const Datagram& datagram : flying_)
+    if (!frozen_[datagram.to]) due = std::min(due, datagram.due);
   return due;
 }
 
 void BeatNet::act() {
   const auto next = std::min_element(flying_.begin(), flying_.end(),
-                                     [this](const Datagram& one, const Datagram& two) {
-                                       if (frozen_[one.to] != frozen_[two.to])
-                                         return frozen_[two.to];
-                                       return one.due < two.due;
+                                     [this](const Datagram& left, const Datagram& right) {
+                                       if (frozen_[left.to] != frozen_[right.to])
+                                         return frozen_[right.to];
+                                       return left.due < right.due;
                                      });
   if (next == flying_.end()) return;
   const Datagram datagram = std::move(*next);

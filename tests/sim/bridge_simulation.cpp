@@ -86,7 +86,7 @@ void BridgeSimulation::run_bridges(int rounds) {
 }
 
 bool BridgeSimulation::are_bridges_quiet() const {
-  return std::ranges::all_of(bridges_, [](const SimBridge& one) { return one.is_quiet(); });
+  return std::ranges::all_of(bridges_, [](const SimBridge& bridge) { return bridge.is_quiet(); });
 }
 
 void BridgeSimulation::step() {
@@ -94,22 +94,22 @@ void BridgeSimulation::step() {
   now_ += random_.below(random_.once_in(40) ? 20'000ms : 100ms);
   if (random_.once_in(25)) fail_over(random_.below(2));
   if (random_.once_in(50)) lose_session(random_.below(2));
-  for (Resident& one : clients_)
-    if (random_.below(3) != 0) one.client.act(now_, false);
+  for (Resident& resident : clients_)
+    if (random_.below(3) != 0) resident.client.act(now_, false);
   for (Site& site : sites_) site.run(now_, false);
   for (SimBridge& bridge : bridges_)
     if (random_.below(4) != 0) bridge.act(now_, false);
   for (Site& site : sites_) site.finish(now_, false);
-  for (Resident& one : clients_)
-    if (random_.below(3) != 0) drain(one.client, 1 + random_.below(8));
+  for (Resident& resident : clients_)
+    if (random_.below(3) != 0) drain(resident.client, 1 + random_.below(8));
 }
 
 void BridgeSimulation::fail_over(std::size_t site) {
   if (story_ != nullptr) *story_ << "-- site " << site + 1 << " fails over\n";
   ++outcome_.failovers;
   for (SimBridge& bridge : bridges_) bridge.cut();
-  for (Resident& one : clients_)
-    if (one.site == site && one.client.link() != nullptr) one.client.fail(now_);
+  for (Resident& resident : clients_)
+    if (resident.site == site && resident.client.link() != nullptr) resident.client.fail(now_);
   sites_[site].fail_over(now_);
 }
 
@@ -122,9 +122,9 @@ void BridgeSimulation::lose_session(std::size_t bridge) {
   if (!are_bridges_quiet()) ledger_.find("the bridges do not come to rest");
   if (bridge != 0) return;
   // Excuses messages in transit to the clients of site 1 that have no other path.
-  for (const Resident& one : clients_)
-    if (one.site == 0 && !one.client.role().publishes)
-      ledger_.loses_queue(one.client.role().number, kOnePath);
+  for (const Resident& resident : clients_)
+    if (resident.site == 0 && !resident.client.role().publishes)
+      ledger_.loses_queue(resident.client.role().number, kOnePath);
 }
 
 void BridgeSimulation::drain(SimClient& client, std::size_t count) {
@@ -140,19 +140,20 @@ void BridgeSimulation::drain(SimClient& client, std::size_t count) {
 }
 
 bool BridgeSimulation::is_quiet() const {
-  return std::ranges::all_of(clients_, [](const Resident& one) { return one.client.is_quiet(); }) &&
+  return std::ranges::all_of(clients_,
+                             [](const Resident& resident) { return resident.client.is_quiet(); }) &&
          are_bridges_quiet() &&
-         std::ranges::all_of(sites_, [](const Site& one) { return one.is_quiet(); });
+         std::ranges::all_of(sites_, [](const Site& sim_site) { return sim_site.is_quiet(); });
 }
 
 void BridgeSimulation::settle() {
   for (int i = 0; i < kRoundsMax && ledger_.findings().empty(); ++i) {
     if (is_quiet()) return;
     now_ += 10ms;
-    for (Resident& one : clients_) one.client.act(now_, true);
+    for (Resident& resident : clients_) resident.client.act(now_, true);
     for (SimBridge& bridge : bridges_) bridge.act(now_, true);
     for (Site& site : sites_) site.run(now_, true);
-    for (Resident& one : clients_) drain(one.client, SIZE_MAX);
+    for (Resident& resident : clients_) drain(resident.client, SIZE_MAX);
   }
   if (ledger_.findings().empty()) ledger_.find("the sites do not come to rest");
 }

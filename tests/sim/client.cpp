@@ -29,9 +29,10 @@ SimClient::SimClient(Role role, std::size_t reader, std::size_t window, SeededRa
       subscribed_(role_.filters.size(), Subscribing::off) {}
 
 bool SimClient::is_quiet() const {
-  const bool all_on = std::none_of(subscribed_.begin(), subscribed_.end(), [](Subscribing one) {
-    return one == Subscribing::asked || one == Subscribing::leaving;
-  });
+  const bool all_on =
+      std::none_of(subscribed_.begin(), subscribed_.end(), [](Subscribing subscription) {
+        return subscription == Subscribing::asked || subscription == Subscribing::leaving;
+      });
   return link_ != nullptr && accepted_ && unfinished_.empty() && owed_.empty() && all_on &&
          link_->up.empty() && link_->down.empty();
 }
@@ -131,11 +132,11 @@ bool SimClient::has_expired(Instant now) const {
 // The session goes on, or a new one begins.
 void SimClient::resume(bool present, Instant now) {
   if (present) {
-    for (const Unfinished& one : unfinished_) {
-      if (one.released) {
-        link_->up.emplace_back(mqtt::Ack{PacketType::pubrel, one.packet_id, {}, {}});
+    for (const Unfinished& publication : unfinished_) {
+      if (publication.released) {
+        link_->up.emplace_back(mqtt::Ack{PacketType::pubrel, publication.packet_id, {}, {}});
       } else {
-        send_publish(one, true);
+        send_publish(publication, true);
       }
     }
     return;
@@ -290,9 +291,9 @@ void SimClient::publish() {
 std::uint16_t SimClient::free_packet_id() {
   for (;;) {
     last_packet_id_ = static_cast<std::uint16_t>(last_packet_id_ % (window_ + 2) + 1);
-    const bool used =
-        std::any_of(unfinished_.begin(), unfinished_.end(),
-                    [this](const Unfinished& one) { return one.packet_id == last_packet_id_; });
+    const bool used = std::any_of(
+        unfinished_.begin(), unfinished_.end(),
+        [this](const Unfinished& publication) { return publication.packet_id == last_packet_id_; });
     if (!used) return last_packet_id_;
   }
 }
@@ -318,21 +319,21 @@ void SimClient::on_ack(const mqtt::Ack& packet) {
     return;
   }
   if (mqtt::is_error(packet.reason)) return find("did not expect " + describe(packet));
-  const auto one = std::find_if(
+  const auto publication = std::find_if(
       unfinished_.begin(), unfinished_.end(),
       [&](const Unfinished& unfinished) { return unfinished.packet_id == packet.packet_id; });
-  if (one == unfinished_.end()) return find("nothing waits for " + describe(packet));
-  const bool once = ledger_.message(one->number).qos == QoS::at_least_once;
+  if (publication == unfinished_.end()) return find("nothing waits for " + describe(packet));
+  const bool once = ledger_.message(publication->number).qos == QoS::at_least_once;
   const bool fits = packet.type == PacketType::puback   ? once
                     : packet.type == PacketType::pubrec ? !once
-                                                        : !once && one->released;
+                                                        : !once && publication->released;
   if (!fits) return find(describe(packet) + " does not fit what was sent");
-  ledger_.acknowledge(one->number);
+  ledger_.acknowledge(publication->number);
   if (packet.type != PacketType::pubrec) {
-    unfinished_.erase(one);
+    unfinished_.erase(publication);
     return;
   }
-  one->released = true;
+  publication->released = true;
   owed_.push_back({PacketType::pubrel, packet.packet_id, {}, {}});
 }
 

@@ -74,9 +74,9 @@ void PairChecker::sealed(NodeIndex node, const Record& record, const NodeState& 
   known.by = node;
   known.acknowledges = acknowledges(*opened);
   // The record before it is the one with its previous chain.
-  for (auto one = records_.lower_bound({at.lsn - 1, Term{}});
-       one != records_.end() && one->first.first == at.lsn - 1; ++one)
-    if (one->second.chain == opened->previous_chain) known.previous = one->first.second;
+  for (auto entry = records_.lower_bound({at.lsn - 1, Term{}});
+       entry != records_.end() && entry->first.first == at.lsn - 1; ++entry)
+    if (entry->second.chain == opened->previous_chain) known.previous = entry->first.second;
   if (at.term < known.previous) find(who(node) + " goes back to an older term");
   if (!records_.emplace(key_of(at), known).second)
     find(who(node) + " seals record " + shown(at) + " a second time");
@@ -247,13 +247,13 @@ void PairChecker::failed(NodeIndex node, const std::array<Position, 2>& kept) {
 std::size_t PairChecker::lost(const Position& end) const {
   std::set<Key> kept;
   Key key = key_of(end);
-  for (auto one = records_.find(key); one != records_.end(); one = records_.find(key)) {
+  for (auto record = records_.find(key); record != records_.end(); record = records_.find(key)) {
     kept.insert(key);
-    key = {key.first - 1, one->second.previous};
+    key = {key.first - 1, record->second.previous};
   }
   return static_cast<std::size_t>(
-      std::count_if(records_.begin(), records_.end(), [&kept](const auto& one) {
-        return one.second.released && !one.second.exported && !kept.contains(one.first);
+      std::count_if(records_.begin(), records_.end(), [&kept](const auto& record) {
+        return record.second.released && !record.second.exported && !kept.contains(record.first);
       }));
 }
 

@@ -65,7 +65,7 @@ void PairNode::drop_unreadable() {
     if (next < session.outgoing.size() && session.outgoing[next].on_disk())
       unreadable.push_back({session.id, session.outgoing[next].sequence});
   });
-  for (const Discarded& one : unreadable) step.apply(one);
+  for (const Discarded& discarded : unreadable) step.apply(discarded);
 }
 
 void PairNode::set_read_fault(ReadFault fault) {

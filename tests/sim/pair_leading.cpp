@@ -89,7 +89,7 @@ void PairNode::finish_batch() {
   if (auto request = primary.take_body_request()) life.reader->ask(std::move(*request), now);
   std::vector<Outputs> outputs = primary.take_outputs();
   if (has(PairFault::releases_unordered)) std::reverse(outputs.begin(), outputs.end());
-  for (Outputs& one : outputs) life.front.execute(one);
+  for (Outputs& output : outputs) life.front.execute(output);
 }
 
 void PairNode::commit() {

@@ -23,16 +23,16 @@ bool PairSimulation::clients_are_quiet() const {
 bool PairSimulation::is_together() const {
   if (nodes_[0].fences() || nodes_[1].fences()) return false;
   for (const NodeIndex node : {NodeIndex{0}, NodeIndex{1}}) {
-    const PairNode& one = nodes_[node];
+    const PairNode& leader = nodes_[node];
     const PairNode& rival = nodes_[other(node)];
-    if (!one.serves() || !rival.follows()) continue;
-    bool quiet = one.is_idle() && !one.feed().switchover().is_under_way();
-    one.state().for_each_session([&](const Session& session) {
+    if (!leader.serves() || !rival.follows()) continue;
+    bool quiet = leader.is_idle() && !leader.feed().switchover().is_under_way();
+    leader.state().for_each_session([&](const Session& session) {
       quiet = quiet && (checker_.may_miss() || session.outgoing.size() == 0);
     });
-    return quiet && one.feed().status(world_.now).commit == CommitPoint::Phase::paired &&
-           rival.end() == one.end() && one.stored() == one.end() && rival.stored() == rival.end() &&
-           one.feed().committed() == one.end().lsn;
+    return quiet && leader.feed().status(world_.now).commit == CommitPoint::Phase::paired &&
+           rival.end() == leader.end() && leader.stored() == leader.end() &&
+           rival.stored() == rival.end() && leader.feed().committed() == leader.end().lsn;
   }
   return false;
 }

@@ -41,8 +41,8 @@ std::vector<std::uint64_t> seeds_of(const PairScenario& scenario) {
 
 const PairScenario& scenario_of(int row) {
   const auto& all = pair_scenarios();
-  const auto found = std::find_if(all.begin(), all.end(),
-                                  [row](const PairScenario& one) { return one.row == row; });
+  const auto found = std::find_if(
+      all.begin(), all.end(), [row](const PairScenario& scenario) { return scenario.row == row; });
   REQUIRE(found != all.end());
   return *found;
 }
@@ -93,9 +93,11 @@ constexpr std::array kRemoved = {
     Removed{PairFault::hides_its_rules, 57, Setting::heartbeat},
 };
 
-bool is_noticed(const Removed& one) {
+bool is_noticed(const Removed& removal) {
   for (std::uint64_t seed = 1; seed <= 100; ++seed)
-    if (!PairStage(scenario_of(one.row), one.setting, seed, one.rule).play().findings.empty())
+    if (!PairStage(scenario_of(removal.row), removal.setting, seed, removal.rule)
+             .play()
+             .findings.empty())
       return true;
   return false;
 }
@@ -310,7 +312,7 @@ TEST_CASE("row 82: one node boots alone, with `failover.start_alone_after_s`") {
 
 // That is about the scripts, so no matter for a sanitizer.
 TEST_CASE("a row fails when the rule that it is about is removed" * doctest::skip(kIsSanitized)) {
-  for (const Removed& one : kRemoved) CHECK_MESSAGE(is_noticed(one), name_of(one.rule));
+  for (const Removed& removal : kRemoved) CHECK_MESSAGE(is_noticed(removal), name_of(removal.rule));
 }
 
 TEST_CASE("docs/reference/failures.md names the rows that the simulator plays, and no other") {

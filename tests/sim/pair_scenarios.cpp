@@ -434,8 +434,9 @@ const std::vector<PairScenario>& pair_scenarios() {
     for (const auto& more : {scenarios_of_paths(), scenarios_of_rules(), scenarios_of_starts(),
                              scenarios_of_yielding()})
       all.insert(all.end(), more.begin(), more.end());
-    std::sort(all.begin(), all.end(),
-              [](const PairScenario& one, const PairScenario& two) { return one.row < two.row; });
+    std::sort(all.begin(), all.end(), [](const PairScenario& left, const PairScenario& right) {
+      return left.row < right.row;
+    });
     return all;
   }();
   return kScenarios;

@@ -195,19 +195,19 @@ void PairSimulation::let_clients_take() {
 }
 
 void PairSimulation::drain(std::size_t client, std::size_t count) {
-  SimClient& one = clients_[client];
-  Link* const link = one.link();
+  SimClient& sim_client = clients_[client];
+  Link* const link = sim_client.link();
   if (link == nullptr) return;
   const bool stops = !nodes_[homes_[client]].serves();
   for (; count > 0 && !link->down.empty(); --count) {
     mqtt::Packet packet = std::move(link->down.front());
     link->down.pop_front();
     if (!stops || !std::holds_alternative<mqtt::Disconnect>(packet))
-      one.take(std::move(packet), world_.now);
+      sim_client.take(std::move(packet), world_.now);
   }
   if (!link->down.empty() || !link->closed) return;
   link->left = true;
-  stops ? one.fail(world_.now, left_at(homes_[client])) : one.lose_link(world_.now);
+  stops ? sim_client.fail(world_.now, left_at(homes_[client])) : sim_client.lose_link(world_.now);
 }
 
 // Disconnects the clients of a dying process. Data already on the client's side still arrives.
@@ -317,10 +317,10 @@ void PairSimulation::trouble_paths() {
                 : node == 0 ? "node a"
                             : "node b")
             << " until " << until.ms << '\n';
-  for (const NodeIndex one : {NodeIndex{0}, NodeIndex{1}}) {
-    net_.stall(one, until);
-    beats_.cut(one, until);
-    if (both || one == node) world_.off_until[one] = std::max(world_.off_until[one], until);
+  for (const NodeIndex side : {NodeIndex{0}, NodeIndex{1}}) {
+    net_.stall(side, until);
+    beats_.cut(side, until);
+    if (both || side == node) world_.off_until[side] = std::max(world_.off_until[side], until);
   }
 }
 

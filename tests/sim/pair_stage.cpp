@@ -315,8 +315,8 @@ void PairStage::never_leads(NodeIndex node) {
 }
 
 bool PairStage::leads(NodeIndex node) const {
-  const PairNode& one = parts_.nodes[node];
-  return one.serves() && !one.feed().switchover().has_offered_lead();
+  const PairNode& pair_node = parts_.nodes[node];
+  return pair_node.serves() && !pair_node.feed().switchover().has_offered_lead();
 }
 
 bool PairStage::are_in_sync() const {

@@ -57,7 +57,7 @@ void PeerNet::begin_channels(Wire& wire, Instant now) {
   for (const NodeIndex node : kNodes) {
     const auto side = node == wire.dialler ? Channel::Side::dialler : Channel::Side::acceptor;
     std::string nonce(kNonceBytes, '\0');
-    for (char& one : nonce) one = static_cast<char>(random_.below(256));
+    for (char& byte : nonce) byte = static_cast<char>(random_.below(256));
     wire.channels[node] = std::make_unique<Channel>(
         side, Channel::Identity{"cluster", node == 0 ? "a" : "b", "secret", std::move(nonce)});
     std::string bytes;
@@ -197,8 +197,8 @@ void PeerNet::deliver_to_channel(WireId id, NodeIndex to, std::string bytes, Ins
   Wire& wire = *find(id);
   const bool flips = flips_ && random_.once_in(300);
   if ((flips || std::exchange(flips_next_, false)) && !bytes.empty()) {
-    char& one = bytes[random_.below(bytes.size())];
-    one = static_cast<char>(one ^ (1 << random_.below(8)));
+    char& byte = bytes[random_.below(bytes.size())];
+    byte = static_cast<char>(byte ^ (1 << random_.below(8)));
   }
   std::vector<Frame> frames;
   const auto received = wire.channels[to]->receive(

@@ -120,8 +120,8 @@ void SimBridge::tamper(mqtt::Packet& packet) {
   auto* const connect = std::get_if<mqtt::Connect>(&packet);
   if (connect != nullptr && fault_ == BridgeFault::keeps_ids) {
     mqtt::Properties others;
-    for (const mqtt::Property& one : connect->properties.list())
-      if (one.text != mqtt::kNewSessionProperty) others.add(one);
+    for (const mqtt::Property& property : connect->properties.list())
+      if (property.text != mqtt::kNewSessionProperty) others.add(property);
     connect->properties = std::move(others);
   }
   auto* const message = std::get_if<mqtt::Publish>(&packet);
@@ -129,13 +129,13 @@ void SimBridge::tamper(mqtt::Packet& packet) {
   const bool forgets = fault_ == BridgeFault::forgets_sites;
   if (message == nullptr || (!forgets && fault_ != BridgeFault::loses_identity)) return;
   mqtt::Properties others;
-  for (const mqtt::Property& one : message->properties.list()) {
-    const auto via = mqtt::parse_via(one.value);
-    if (one.text != mqtt::kViaProperty || !via) {
-      others.add(one);
+  for (const mqtt::Property& property : message->properties.list()) {
+    const auto via = mqtt::parse_via(property.value);
+    if (property.text != mqtt::kViaProperty || !via) {
+      others.add(property);
     } else if (!forgets) {
-      others.add_user(one.text, std::to_string(++forged_) + " " + settings_.name.substr(4) + " " +
-                                    std::string(via->sites));
+      others.add_user(property.text, std::to_string(++forged_) + " " + settings_.name.substr(4) +
+                                         " " + std::string(via->sites));
     }
   }
   message->properties = std::move(others);

@@ -50,9 +50,9 @@ bool parse_tag(std::string_view tag, std::vector<Clause>& clauses) {
   if (!tag.starts_with("MQTT")) return false;
   while (true) {
     const std::size_t comma = tag.find(", ");
-    std::string_view one = tag.substr(0, comma);
-    if (!take_prefix(one, before.of_311) && before.numbers.empty()) return false;
-    const std::optional<Clause> clause = parse_clause(one, before);
+    std::string_view item = tag.substr(0, comma);
+    if (!take_prefix(item, before.of_311) && before.numbers.empty()) return false;
+    const std::optional<Clause> clause = parse_clause(item, before);
     if (!clause) return false;
     clauses.push_back(*clause);
     before = *clause;
@@ -142,8 +142,8 @@ std::string sentence_of(std::string_view name) {
   return sentence;
 }
 
-void add_once(std::vector<std::string>& all, std::string one) {
-  if (std::find(all.begin(), all.end(), one) == all.end()) all.push_back(std::move(one));
+void add_once(std::vector<std::string>& all, std::string text) {
+  if (std::find(all.begin(), all.end(), text) == all.end()) all.push_back(std::move(text));
 }
 
 std::string joined(const std::vector<std::string>& parts) {

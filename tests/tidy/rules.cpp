@@ -120,7 +120,8 @@ Findings check_words(const Source& source) {
 Findings check_pure(const Source& source) {
   Findings findings = find_banned(source, kBannedInPure);
   if (source.path == "src/base/mailbox.hpp")  // A mailbox carries values between threads.
-    std::erase_if(findings, [](const Finding& one) { return one.what.starts_with("std::mutex"); });
+    std::erase_if(findings,
+                  [](const Finding& finding) { return finding.what.starts_with("std::mutex"); });
   return findings;
 }
 

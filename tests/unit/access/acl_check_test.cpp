@@ -12,8 +12,8 @@ namespace {
 // Returns "E3" for an error in line 3, and "W3" for a warning.
 std::string marks(const std::string& text) {
   std::string all;
-  for (const AclFinding& one : check_acl_text(text, [](auto user) { return user == "anna"; }))
-    all += (one.is_error ? "E" : "W") + std::to_string(one.line);
+  for (const AclFinding& finding : check_acl_text(text, [](auto user) { return user == "anna"; }))
+    all += (finding.is_error ? "E" : "W") + std::to_string(finding.line);
   return all;
 }
 

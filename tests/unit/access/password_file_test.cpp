@@ -170,16 +170,16 @@ TEST_CASE("a decoy looks like an entry, is always the same, and opens with nothi
 }
 
 TEST_CASE("the decoys depend on their key, and stay when the password file changes") {
-  PasswordFile one = parsed(scram_line("carol", kPassword));
-  PasswordFile two = parsed(scram_line("carol", "another"));
+  PasswordFile first = parsed(scram_line("carol", kPassword));
+  PasswordFile second = parsed(scram_line("carol", "another"));
   const auto salt = [](const PasswordFile& file) {
     return file.decoy("mallory", PasswordKind::scram_sha_256).salt;
   };
-  one.set_decoy_key("a key");
-  two.set_decoy_key("a key");
-  CHECK(salt(one) == salt(two));
-  two.set_decoy_key("another");
-  CHECK(salt(one) != salt(two));
+  first.set_decoy_key("a key");
+  second.set_decoy_key("a key");
+  CHECK(salt(first) == salt(second));
+  second.set_decoy_key("another");
+  CHECK(salt(first) != salt(second));
 }
 
 TEST_CASE("an empty file has no users and still makes decoys") {

@@ -43,13 +43,13 @@ TEST_CASE("a match finds the first line of each kind") {
 }
 
 TEST_CASE("hits of several trees add up to the first line") {
-  RuleTree one;
-  one.add_topic("#", RuleKind::read, 4);
-  RuleTree two;
-  two.add_topic("a", RuleKind::read_write, 2);
+  RuleTree first;
+  first.add_topic("#", RuleKind::read, 4);
+  RuleTree second;
+  second.add_topic("a", RuleKind::read_write, 2);
   RuleHits hits;
-  one.match("a", kAnn, hits);
-  two.match("a", kAnn, hits);
+  first.match("a", kAnn, hits);
+  second.match("a", kAnn, hits);
   CHECK(hits.read == 2);
   CHECK(hits.write == 2);
 }

@@ -82,11 +82,11 @@ TEST_CASE("keys that are weak, of another kind or no public keys are refused") {
 }
 
 TEST_CASE("numbers that make no key are refused") {
-  const std::string one(32, '\x01');
-  CHECK_FALSE(VerifyKey::from_p256(one, one));  // Not on the curve.
-  CHECK_FALSE(VerifyKey::from_p256(one, one.substr(1)));
+  const std::string ones(32, '\x01');
+  CHECK_FALSE(VerifyKey::from_p256(ones, ones));  // Not on the curve.
+  CHECK_FALSE(VerifyKey::from_p256(ones, ones.substr(1)));
   CHECK_FALSE(VerifyKey::from_p256("", ""));
-  CHECK_FALSE(VerifyKey::from_ed25519(one.substr(1)));
+  CHECK_FALSE(VerifyKey::from_ed25519(ones.substr(1)));
   CHECK_FALSE(VerifyKey::from_rsa("\x01", "\x01"));
   CHECK_FALSE(VerifyKey::from_rsa(std::string(256, '\xFE'), "\x01\x00\x01"));  // Even.
   CHECK_FALSE(VerifyKey::from_rsa(std::string(), std::string()));

@@ -51,10 +51,10 @@ struct Site {
       const auto* subscribe = std::get_if<mqtt::Subscribe>(&packet);
       if (subscribe == nullptr) continue;
       std::vector<ReasonCode> reasons;
-      for (const mqtt::SubscribeEntry& one : subscribe->entries) {
-        asked.push_back(one.filter);
-        reasons.push_back(one.filter == denied ? ReasonCode::not_authorized
-                                               : ReasonCode::granted_qos1);
+      for (const mqtt::SubscribeEntry& entry : subscribe->entries) {
+        asked.push_back(entry.filter);
+        reasons.push_back(entry.filter == denied ? ReasonCode::not_authorized
+                                                 : ReasonCode::granted_qos1);
       }
       protocol.on_remote_packet(
           mqtt::SubscriptionAck{mqtt::PacketType::suback, subscribe->packet_id, {}, reasons}, now);

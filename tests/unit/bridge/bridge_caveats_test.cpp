@@ -9,8 +9,8 @@ TEST_CASE("a caveat is named only if a line of the bridge needs what the other s
   SiteLimits site;
   const auto subjects = [&] {
     std::string words;
-    for (const std::string& one : caveats_of(settings, site))
-      words += one.substr(0, one.find_first_of(" :")) + " ";
+    for (const std::string& caveat : caveats_of(settings, site))
+      words += caveat.substr(0, caveat.find_first_of(" :")) + " ";
     return words;
   };
   settings.topics = {{"a/#", BridgeDirection::both, 2, "", ""}};

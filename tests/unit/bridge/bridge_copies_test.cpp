@@ -13,8 +13,8 @@ TEST_CASE("a message is a copy only behind an equal one of another subscription"
   const auto is_copy = [&](const char* payload, std::initializer_list<std::uint32_t> identifiers,
                            int qos = 2) {
     mqtt::Publish packet = message("t", payload, qos);
-    for (const std::uint32_t one : identifiers)
-      packet.properties.add(mqtt::PropertyId::subscription_identifier, one);
+    for (const std::uint32_t identifier : identifiers)
+      packet.properties.add(mqtt::PropertyId::subscription_identifier, identifier);
     return copies.is_copy(packet);
   };
   for (int i = 0; i < 2; ++i) {  // A device repeats its value.

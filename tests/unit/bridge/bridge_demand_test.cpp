@@ -33,7 +33,7 @@ std::vector<std::string> texts_of(const std::vector<std::string>& levels) {
   std::vector<std::string> all = levels;
   for (std::size_t i = 0; i < levels.size() * (1 + levels.size()); ++i)
     for (const std::string& level : levels) all.push_back(all[i] + "/" + level);
-  std::erase_if(all, [](const std::string& one) { return !is_valid_filter(one); });
+  std::erase_if(all, [](const std::string& filter) { return !is_valid_filter(filter); });
   return all;
 }
 
@@ -66,19 +66,19 @@ TEST_CASE("for any two filters, demand brings their topics and an intersection t
   const auto filters = texts_of({"a", "", "$b", "+", "#"});
   const auto names = texts_of({"a", "", "$b"});
   const auto everything = topics("# in 1 demand");
-  for (const std::string& one : filters)
-    for (const std::string& two : filters) {
+  for (const std::string& left : filters)
+    for (const std::string& right : filters) {
       BridgeDemand demand(everything);
-      demand.want(one);
-      demand.want(two);
+      demand.want(left);
+      demand.want(right);
       const DemandedFilters there = demand.filters();
-      const std::string both = intersection(one, two).value_or("");
-      INFO(one, " and ", two);
+      const std::string both = intersection(left, right).value_or("");
+      INFO(left, " and ", right);
       REQUIRE(std::ranges::all_of(names, [&](const std::string& name) {
         const bool comes =
             std::ranges::any_of(there, [&](const auto& f) { return matches(f.first, name); });
-        return comes == (matches("#", name) && (matches(one, name) || matches(two, name))) &&
-               matches(both, name) == (matches(one, name) && matches(two, name));
+        return comes == (matches("#", name) && (matches(left, name) || matches(right, name))) &&
+               matches(both, name) == (matches(left, name) && matches(right, name));
       }));
     }
 }

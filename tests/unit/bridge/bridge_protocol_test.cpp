@@ -307,9 +307,9 @@ TEST_CASE("retained messages that both sides have replace each other on neither"
   talk.there<mqtt::Connect>();
   talk.answer(mqtt::Connack{});
   const auto retained = [](std::string topic) {
-    auto one = message(std::move(topic), QoS::at_most_once, 0);
-    one.retain = true;
-    return one;
+    auto publish = message(std::move(topic), QoS::at_most_once, 0);
+    publish.retain = true;
+    return publish;
   };
   talk.compare({retained("x/t/1"), retained("x/t/2")}, {"t/1"});
   CHECK(talk.question->filters == std::vector<std::string>{"t/#"});

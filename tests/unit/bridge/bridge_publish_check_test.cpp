@@ -31,7 +31,7 @@ struct Site {
     if (connect.clean_start && connect.client_id == "plant") session.reset();
     responses.emplace_back(mqtt::Connack{is_subscribed && !hides_session, {}, {}});
     if (!is_subscribed) return;
-    for (const mqtt::Publish& one : *session) responses.emplace_back(one);
+    for (const mqtt::Publish& publish : *session) responses.emplace_back(publish);
     if (!repeats_backlog) session->clear();
   }
   void on(const mqtt::Subscribe& subscribe) {
@@ -72,7 +72,8 @@ Outcome check_against(Site& site, BridgeDirection direction = BridgeDirection::b
     if (!check.is_connected()) check.on_connected(now);
     for (const mqtt::Packet& packet : check.take_packets()) {
       if (site.closes_at(packet)) check.on_lost("it closes the connection");
-      if (check.is_connected()) std::visit([&site](const auto& one) { site.on(one); }, packet);
+      if (check.is_connected())
+        std::visit([&site](const auto& alternative) { site.on(alternative); }, packet);
     }
     if (site.responses.empty()) check.tick(now += 1s);
     for (const mqtt::Packet& packet : std::exchange(site.responses, {}))
@@ -118,12 +119,12 @@ TEST_CASE("each fault of a site gets one caveat") {
   Site site;
   std::string expected;
   SUBCASE("a message of the burst is lost") {
-    site.forwards = [](mqtt::Publish& one) { return !one.payload.ends_with(" 7"); };
+    site.forwards = [](mqtt::Publish& publish) { return !publish.payload.ends_with(" 7"); };
     expected = "delivered only 59. They had QoS 1 and 2. Set max_qos = 1.";
   }
   SUBCASE("a topic is changed") {
-    site.forwards = [](mqtt::Publish& one) {
-      if (one.topic == "t/a.b") one.topic = "t/a/b";
+    site.forwards = [](mqtt::Publish& publish) {
+      if (publish.topic == "t/a.b") publish.topic = "t/a/b";
       return true;
     };
     expected = "Topic: a message to 't/a.b' arrives as 't/a/b'.";
@@ -137,7 +138,7 @@ TEST_CASE("each fault of a site gets one caveat") {
     expected = "Try lines that name each topic.";
   }
   SUBCASE("the backlog is lost") {
-    site.forwards = [](mqtt::Publish& one) { return one.topic != "t/backlog"; };
+    site.forwards = [](mqtt::Publish& publish) { return publish.topic != "t/backlog"; };
     expected = "while the session was offline, and only 0 arrived.";
   }
   SUBCASE("the backlog is repeated") {

@@ -69,7 +69,7 @@ struct Talk {
     }
     there<mqtt::Ping>();
     const bool any = !theirs.empty();
-    for (mqtt::Publish& one : theirs) answer(std::move(one));
+    for (mqtt::Publish& publish : theirs) answer(std::move(publish));
     answer(mqtt::Ping{mqtt::PacketType::pingresp});
     if (any) {
       CHECK_FALSE(protocol.take_comparison_request());
@@ -86,7 +86,7 @@ struct Talk {
     for (const mqtt::Packet& packet : packets().remote)
       if (const auto* ack = std::get_if<mqtt::Ack>(&packet)) ids.insert(ack->packet_id);
     std::erase_if(kept.remote,
-                  [](const auto& one) { return std::holds_alternative<mqtt::Ack>(one); });
+                  [](const auto& queued) { return std::holds_alternative<mqtt::Ack>(queued); });
     return ids;
   }
   // The other site answers each PINGREQ.
@@ -96,10 +96,10 @@ struct Talk {
       protocol.tick(now);
       answer(mqtt::Ping{mqtt::PacketType::pingresp});
       std::erase_if(packets().remote,
-                    [](const auto& one) { return std::holds_alternative<mqtt::Ping>(one); });
+                    [](const auto& queued) { return std::holds_alternative<mqtt::Ping>(queued); });
     }
     std::erase_if(kept.local,
-                  [](const auto& one) { return std::holds_alternative<mqtt::Ping>(one); });
+                  [](const auto& queued) { return std::holds_alternative<mqtt::Ping>(queued); });
   }
 
   BridgeSettings settings;

@@ -151,11 +151,11 @@ TEST_CASE("a message that is refused for the disk costs no other its place in a 
 TEST_CASE("wills still go out, delayed ones too") {
   Fixture fixture;
   leave_receiver(fixture);
-  Client& one = fixture.join(with_will(v5("one"), logged_will("at once", 0)));
-  Client& two = fixture.join(with_will(v5("two", 100), logged_will("later", 5)));
+  Client& first = fixture.join(with_will(v5("one"), logged_will("at once", 0)));
+  Client& second = fixture.join(with_will(v5("two", 100), logged_will("later", 5)));
   set_low(fixture, true);
-  one.lose();
-  two.lose();
+  first.lose();
+  second.lose();
   fixture.advance(6s);
   Client& client = fixture.join(v5("c", 1'000));
   CHECK(client.all() == Lines{"t at once q1 #1", "t later q1 #2"});

@@ -74,9 +74,9 @@ void Client::send(mqtt::Packet packet) {
   const auto* connect = std::get_if<mqtt::Connect>(&packet);
   if (connect != nullptr && connect->user_name && fixture_.access_->passwords(0) == nullptr &&
       !fixture_.access_->policy().uses_http)
-    if (Connection* one = fixture_.context().clients.connections.find(id_);
-        one && !one->origin->certificate_user())
-      one->origin->transport = certified_user(*connect->user_name);
+    if (Connection* connection = fixture_.context().clients.connections.find(id_);
+        connection && !connection->origin->certificate_user())
+      connection->origin->transport = certified_user(*connect->user_name);
   fixture_.step(Received{id_, std::move(packet)});
 }
 

@@ -13,7 +13,8 @@ template <class... Kinds>
 std::vector<timeline::Entry> recorded(Fixture& fixture, Kinds... kinds) {
   timeline::Recorder copy = fixture.context().telemetry.notes.recorder;
   std::vector<timeline::Entry> entries = copy.take();
-  std::erase_if(entries, [&](const timeline::Entry& one) { return ((one.kind != kinds) && ...); });
+  std::erase_if(entries,
+                [&](const timeline::Entry& entry) { return ((entry.kind != kinds) && ...); });
   return entries;
 }
 

@@ -58,9 +58,10 @@ TEST_CASE("a restart is complete when the node answers and is in sync again") {
   CHECK(problem(true, false) == RestartProblem::not_in_sync);
   CHECK(problem(false, false) == RestartProblem::peer_disconnected);
   CHECK(restart_problem(nullptr) == RestartProblem::no_response);
-  for (const RestartProblem one : {RestartProblem::not_in_sync, RestartProblem::peer_disconnected,
-                                   RestartProblem::no_response})
-    CHECK(restart_problem_text(one).starts_with("Restarted, but "));
+  for (const RestartProblem obstacle :
+       {RestartProblem::not_in_sync, RestartProblem::peer_disconnected,
+        RestartProblem::no_response})
+    CHECK(restart_problem_text(obstacle).starts_with("Restarted, but "));
 }
 
 }  // namespace tandemq

@@ -37,13 +37,13 @@ Blocker no_gateway() {
 // Returns the verdict of a pair in sync, and checks that both nodes have the same.
 Verdict judged(const Blocker& standby, const Blocker& primary = {},
                FailoverPolicy policy = FailoverPolicy::heartbeat) {
-  Verdict one = verdict_of({true, true, true, policy, primary, standby});
-  const Verdict other = verdict_of({false, true, true, policy, standby, primary});
-  CHECK(one.state == other.state);
-  CHECK(one.text() == other.text());
-  CHECK(one.may_switch == other.may_switch);
-  CHECK(one.unreachable == other.unreachable);
-  return one;
+  Verdict first = verdict_of({true, true, true, policy, primary, standby});
+  const Verdict second = verdict_of({false, true, true, policy, standby, primary});
+  CHECK(first.state == second.state);
+  CHECK(first.text() == second.text());
+  CHECK(first.may_switch == second.may_switch);
+  CHECK(first.unreachable == second.unreachable);
+  return first;
 }
 
 }  // namespace

@@ -271,10 +271,10 @@ TEST_CASE("while the secret is changed, an acceptor takes the old one and the ne
 }
 
 TEST_CASE("two nodes without a secret open, as they may under TLS") {
-  auto one = identity("a", 'A');
-  auto other = identity("b", 'B');
-  one.secret = other.secret = "";
-  Pair pair(one, other);
+  auto first = identity("a", 'A');
+  auto second = identity("b", 'B');
+  first.secret = second.secret = "";
+  Pair pair(first, second);
   pair.talk();
   CHECK(pair.opened());
 }

@@ -107,9 +107,9 @@ TEST_CASE("neither start() nor send() calls a handler or writes a frame itself")
   others.open();
   const std::uint64_t before = others.dialler.link->sent_bytes();
   others.dialler.link->send(ping(1));
-  const std::size_t one = others.dialler.link->unsent_bytes();
+  const std::size_t ping_bytes = others.dialler.link->unsent_bytes();
   others.dialler.link->send(ping(2));
-  CHECK(others.dialler.link->unsent_bytes() == 2 * one);
+  CHECK(others.dialler.link->unsent_bytes() == 2 * ping_bytes);
   CHECK(others.dialler.link->sent_bytes() == before);
   REQUIRE(others.run_until([&] { return others.acceptor.frames.size() == 2; }));
 }

@@ -63,9 +63,9 @@ std::string written_sample() {
   std::string bytes;
   Writer writer(bytes);
   for (const Frame& frame : sample_frames()) {
-    const std::string one = bytes_of(frame);
-    writer.u32(static_cast<std::uint32_t>(one.size()));
-    writer.bytes(one);
+    const std::string encoded = bytes_of(frame);
+    writer.u32(static_cast<std::uint32_t>(encoded.size()));
+    writer.bytes(encoded);
   }
   return bytes;
 }
@@ -257,14 +257,14 @@ TEST_CASE("of a long history the newest terms are told, of a long sentence its b
 }
 
 TEST_CASE("the checksum of a snapshot tells rows apart by table, key, value and order") {
-  const std::uint64_t one = snapshot_checksum(0, Table::retained, "ab", "c");
-  CHECK(one == snapshot_checksum(0, Table::retained, "ab", "c"));
-  CHECK(one != snapshot_checksum(1, Table::retained, "ab", "c"));
-  CHECK(one != snapshot_checksum(0, Table::wills, "ab", "c"));
-  CHECK(one != snapshot_checksum(0, Table::retained, "a", "bc"));
-  CHECK(one != snapshot_checksum(0, Table::retained, "ab", "d"));
+  const std::uint64_t checksum = snapshot_checksum(0, Table::retained, "ab", "c");
+  CHECK(checksum == snapshot_checksum(0, Table::retained, "ab", "c"));
+  CHECK(checksum != snapshot_checksum(1, Table::retained, "ab", "c"));
+  CHECK(checksum != snapshot_checksum(0, Table::wills, "ab", "c"));
+  CHECK(checksum != snapshot_checksum(0, Table::retained, "a", "bc"));
+  CHECK(checksum != snapshot_checksum(0, Table::retained, "ab", "d"));
   const std::uint64_t other = snapshot_checksum(0, Table::retained, "x", "y");
-  CHECK(snapshot_checksum(one, Table::retained, "x", "y") !=
+  CHECK(snapshot_checksum(checksum, Table::retained, "x", "y") !=
         snapshot_checksum(other, Table::retained, "ab", "c"));
 }
 

@@ -41,7 +41,7 @@ template <class Kind>
 std::vector<Kind> frames_of(const std::vector<Frame>& frames) {
   std::vector<Kind> found;
   for (const Frame& frame : frames)
-    if (const auto* one = std::get_if<Kind>(&frame)) found.push_back(*one);
+    if (const auto* wanted = std::get_if<Kind>(&frame)) found.push_back(*wanted);
   return found;
 }
 

@@ -24,7 +24,8 @@ TEST_CASE("a message has the identity from the broker, not one from its publishe
   message.properties.add_user(mqtt::kIdentityProperty, "5 5 forged");
   CHECK(make_sink_message(mqtt::Publish(message))->cluster == "forged");
   const mqtt::Publish true_one = identified("x");
-  for (const mqtt::Property& one : true_one.properties.list()) message.properties.add(one);
+  for (const mqtt::Property& property : true_one.properties.list())
+    message.properties.add(property);
   const auto made = make_sink_message(std::move(message));
   REQUIRE(made);
   CHECK(made->time_ms == 1'000);

@@ -45,8 +45,8 @@ TEST_CASE("every argument is explained, and a required word stands before option
 }
 
 TEST_CASE("an option means the same in every command") {
-  for (const Command& one : commands())
-    for (const CommandArgument& mine : one.arguments)
+  for (const Command& command : commands())
+    for (const CommandArgument& mine : command.arguments)
       for (const Command& other : commands())
         for (const CommandArgument& theirs : other.arguments) {
           const auto is_option = [](const CommandArgument& a) {

@@ -14,8 +14,8 @@ std::string chosen(Fixture& fixture, const Json& arguments) {
   REQUIRE(filter.has_value());
   std::string names;
   SessionCursor cursor;
-  for (const ClientReport& one : list_clients(fixture.context(), cursor))
-    if (filter->accepts(fixture.context(), one, fixture.now)) names += one.client_id + " ";
+  for (const ClientReport& report : list_clients(fixture.context(), cursor))
+    if (filter->accepts(fixture.context(), report, fixture.now)) names += report.client_id + " ";
   return names;
 }
 

@@ -26,8 +26,9 @@ TEST_CASE("the page loads nothing but files of the program, as its policy demand
   const std::string page(find_console_file("/")->bytes);
   const std::regex link("(?:src|href)=\"([^\"]*)\"");
   int links = 0;
-  for (std::sregex_iterator one(page.begin(), page.end(), link), end; one != end; ++one, ++links) {
-    const std::string target = (*one)[1];
+  for (std::sregex_iterator match(page.begin(), page.end(), link), end; match != end;
+       ++match, ++links) {
+    const std::string target = (*match)[1];
     const bool is_own = target.starts_with("data:") || target.starts_with("#") ||
                         find_console_file("/" + target) != nullptr;  // A proxy may add a path.
     CHECK_MESSAGE(is_own, target);

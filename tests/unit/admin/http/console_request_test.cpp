@@ -65,14 +65,14 @@ std::shared_ptr<SSL_CTX> test_context() {
     use(bio.get());
   };
   read(made->certificate, [&](BIO* bio) {
-    X509* const one = PEM_read_bio_X509(bio, nullptr, nullptr, nullptr);
-    REQUIRE(SSL_CTX_use_certificate(context.get(), one) == 1);
-    X509_free(one);
+    X509* const certificate = PEM_read_bio_X509(bio, nullptr, nullptr, nullptr);
+    REQUIRE(SSL_CTX_use_certificate(context.get(), certificate) == 1);
+    X509_free(certificate);
   });
   read(made->key, [&](BIO* bio) {
-    EVP_PKEY* const one = PEM_read_bio_PrivateKey(bio, nullptr, nullptr, nullptr);
-    REQUIRE(SSL_CTX_use_PrivateKey(context.get(), one) == 1);
-    EVP_PKEY_free(one);
+    EVP_PKEY* const key = PEM_read_bio_PrivateKey(bio, nullptr, nullptr, nullptr);
+    REQUIRE(SSL_CTX_use_PrivateKey(context.get(), key) == 1);
+    EVP_PKEY_free(key);
   });
   return context;
 }
@@ -390,7 +390,7 @@ TEST_CASE("a viewer with all its streams open locks out neither an operator nor 
   CHECK(served.post("/v1/clients/list", kOperator, "{}").status == 200);
   CHECK(served.get("/health/live", {}).status == 200);
   released.count_down();
-  for (std::thread& one : tabs) one.join();
+  for (std::thread& tab : tabs) tab.join();
 }
 
 TEST_CASE("machines do not wait while all workers of the console check logins") {
@@ -415,7 +415,7 @@ TEST_CASE("machines do not wait while all workers of the console check logins") 
   waiting.wait();
   CHECK(client.ask("GET", "/metrics").is_complete);
   released.count_down();
-  for (std::thread& one : browsers) one.join();
+  for (std::thread& browser : browsers) browser.join();
 }
 
 TEST_CASE("a list that outlasts its sign-on ends with an error") {

@@ -78,8 +78,8 @@ class RawClient {
   }
   // Whether there is an answer, or the end, within that time.
   [[nodiscard]] bool hears_within(int ms) const {
-    pollfd one{socket_, POLLIN, 0};
-    return poll(&one, 1, ms) > 0;
+    pollfd watched{socket_, POLLIN, 0};
+    return poll(&watched, 1, ms) > 0;
   }
   // Everything until the server closes.
   [[nodiscard]] std::string answer() const {
@@ -316,7 +316,7 @@ TEST_CASE("clients that do not read hold no thread, and a late reader gets the w
     deaf.back()->say("GET /metrics HTTP/1.1\r\nConnection: keep-alive\r\n\r\n");
     const RawClient gone(served.server, "127.0.0.2");
   }
-  for (const auto& one : deaf) CHECK(one->hears_within(60'000));
+  for (const auto& client : deaf) CHECK(client->hears_within(60'000));
   CHECK(served.get("/health/live").status == 200);
 }
 

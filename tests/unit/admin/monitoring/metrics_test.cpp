@@ -225,8 +225,9 @@ TEST_CASE("each sink has its samples") {
 TEST_CASE("every reason of a drop and every level has its sample") {
   const auto seen = samples(node_with(leading()));
   const auto count = [&](const std::string& family) {
-    return std::count_if(seen.begin(), seen.end(),
-                         [&](const auto& one) { return one.first.starts_with(family + "{"); });
+    return std::count_if(seen.begin(), seen.end(), [&](const auto& sample) {
+      return sample.first.starts_with(family + "{");
+    });
   };
   CHECK(count("tandemq_messages_dropped_total") == static_cast<int>(DropReason::count));
   CHECK(count("tandemq_messages_acknowledged_total") == static_cast<int>(kCommitLevels));
@@ -341,23 +342,23 @@ TEST_CASE("the core's metrics match the status") {
   status.leads = true;
   status.term = 2;
   status.lsn = 9;
-  const auto one = samples_of_status(status);
-  CHECK(one.at("tandemq_role{role=\"primary\"}") == 1);
-  CHECK(one.at("tandemq_term") == 2);
-  CHECK(one.at("tandemq_log_position") == 9);
-  CHECK_FALSE(one.contains("tandemq_peer_connected"));
+  const auto first = samples_of_status(status);
+  CHECK(first.at("tandemq_role{role=\"primary\"}") == 1);
+  CHECK(first.at("tandemq_term") == 2);
+  CHECK(first.at("tandemq_log_position") == 9);
+  CHECK_FALSE(first.contains("tandemq_peer_connected"));
 
   PairStatus& pair = status.pair.emplace();
   pair.peer.connected = pair.peer.in_sync = true;
   pair.replication.lag_records = 1;
   pair.replication.leading = {8, "with its standby", 250, 1'250ms};
-  const auto two = samples_of_status(status);
-  CHECK(two.at("tandemq_peer_connected") == 1);
-  CHECK(two.at("tandemq_peer_in_sync") == 1);
-  CHECK(two.at("tandemq_replication_lag_records") == 1);
-  CHECK(two.at("tandemq_replication_lag_bytes") == 250);
-  CHECK(two.at("tandemq_replication_lag_seconds") == doctest::Approx(1.25));
-  CHECK_FALSE(two.contains("tandemq_primary_silence_seconds"));
+  const auto second = samples_of_status(status);
+  CHECK(second.at("tandemq_peer_connected") == 1);
+  CHECK(second.at("tandemq_peer_in_sync") == 1);
+  CHECK(second.at("tandemq_replication_lag_records") == 1);
+  CHECK(second.at("tandemq_replication_lag_bytes") == 250);
+  CHECK(second.at("tandemq_replication_lag_seconds") == doctest::Approx(1.25));
+  CHECK_FALSE(second.contains("tandemq_primary_silence_seconds"));
 }
 
 TEST_CASE("a standby has the time since it has heard its primary") {

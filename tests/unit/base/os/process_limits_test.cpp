@@ -16,10 +16,10 @@ TEST_CASE("the available processors follow the affinity mask") {
   CHECK(processors_available() >= 1);
   CHECK(static_cast<int>(processors_available()) <= CPU_COUNT(&all));
   const auto current = static_cast<std::size_t>(::sched_getcpu());
-  cpu_set_t one;
-  CPU_ZERO(&one);
-  CPU_SET(current, &one);
-  REQUIRE(::sched_setaffinity(0, sizeof one, &one) == 0);
+  cpu_set_t single_cpu;
+  CPU_ZERO(&single_cpu);
+  CPU_SET(current, &single_cpu);
+  REQUIRE(::sched_setaffinity(0, sizeof single_cpu, &single_cpu) == 0);
   CHECK(processors_available() == 1);
   REQUIRE(::sched_setaffinity(0, sizeof all, &all) == 0);
 }

@@ -19,7 +19,7 @@ TEST_CASE("an endpoint survives the way through the kernel's form") {
 TEST_CASE("the loopback address is listed with its prefix") {
   const auto all = interface_addresses();
   REQUIRE(all.has_value());
-  CHECK(std::ranges::any_of(*all, [](const InterfaceAddress& one) {
-    return one.address == parse_ip_address("127.0.0.1") && one.prefix_bits == 8;
+  CHECK(std::ranges::any_of(*all, [](const InterfaceAddress& address) {
+    return address.address == parse_ip_address("127.0.0.1") && address.prefix_bits == 8;
   }));
 }

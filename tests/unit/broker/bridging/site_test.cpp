@@ -25,8 +25,9 @@ mqtt::Publish from_far(std::string_view payload, int qos, std::string_view via =
 
 std::vector<std::string> payloads(Client& client) {
   std::vector<std::string> all;
-  for (std::string one = client.next_acknowledged(); !one.empty(); one = client.next_acknowledged())
-    all.push_back(std::move(one));
+  for (std::string received = client.next_acknowledged(); !received.empty();
+       received = client.next_acknowledged())
+    all.push_back(std::move(received));
   return all;
 }
 
@@ -58,12 +59,12 @@ TEST_CASE("a message that comes by two paths is taken once, also after a restart
   Fixture fixture;
   Client& reader = fixture.join(v5("reader", 1'000));
   reader.subscribe("t", 2);
-  Client& one = join_bridge(fixture, "one");
-  Client& two = join_bridge(fixture, "two");
+  Client& first = join_bridge(fixture, "one");
+  Client& second = join_bridge(fixture, "two");
   for (int qos = 0; qos < 3; ++qos) {
     const std::string via = "5 " + std::to_string(qos) + " far";
-    CHECK(one.publish(from_far("x", qos, via)) == ReasonCode::success);
-    CHECK(two.publish(from_far("x", qos, via + " near")) == ReasonCode::success);
+    CHECK(first.publish(from_far("x", qos, via)) == ReasonCode::success);
+    CHECK(second.publish(from_far("x", qos, via + " near")) == ReasonCode::success);
     CHECK(payloads(reader).size() == 1);
   }
   CHECK(fixture.context().telemetry.counters.messages_repeated == 3);
@@ -106,16 +107,16 @@ TEST_CASE("a site passes a message on with its identity and its own name") {
 
 TEST_CASE("QoS 0 has one identity for all bridges, and another one each time") {
   Fixture fixture;
-  Client& one = join_bridge(fixture, "one");
-  Client& two = join_bridge(fixture, "two");
-  one.subscribe("t");
-  two.subscribe("t");
+  Client& left = join_bridge(fixture, "one");
+  Client& right = join_bridge(fixture, "two");
+  left.subscribe("t");
+  right.subscribe("t");
   Client& device = fixture.join(v5("device"));
   device.publish("t", "x");
   device.publish("t", "x");
-  const std::string first = last_via(one.take<mqtt::Publish>());
-  CHECK(first == last_via(two.take<mqtt::Publish>()));
-  CHECK(first != last_via(one.take<mqtt::Publish>()));
+  const std::string first = last_via(left.take<mqtt::Publish>());
+  CHECK(first == last_via(right.take<mqtt::Publish>()));
+  CHECK(first != last_via(left.take<mqtt::Publish>()));
 }
 
 TEST_CASE("what a device says of its messages suppresses none of others") {
@@ -139,14 +140,14 @@ TEST_CASE("a message that had no room is taken when it comes by the other path")
   config.limits.max_queued_messages = 1;
   Fixture fixture(config);
   fixture.join(v5("reader", 1'000)).subscribe("t", 1);
-  Client& one = join_bridge(fixture, "one");
+  Client& bridge = join_bridge(fixture, "one");
   Client& reader = fixture.join(v5("reader", 1'000));
   reader.disconnect();
-  CHECK(one.publish("t", "fills it", 1) == ReasonCode::success);
-  CHECK(one.publish(from_far("x", 1)) == ReasonCode::quota_exceeded);
+  CHECK(bridge.publish("t", "fills it", 1) == ReasonCode::success);
+  CHECK(bridge.publish(from_far("x", 1)) == ReasonCode::quota_exceeded);
   Client& back = fixture.join(v5("reader", 1'000));
   CHECK(payloads(back).size() == 1);
-  CHECK(one.publish("t", "must not overtake", 2) == ReasonCode::quota_exceeded);
+  CHECK(bridge.publish("t", "must not overtake", 2) == ReasonCode::quota_exceeded);
   CHECK(join_bridge(fixture, "two").publish(from_far("x", 1)) == ReasonCode::success);
   CHECK(payloads(back).size() == 1);
 }
@@ -237,10 +238,10 @@ TEST_CASE("equal messages of two sites are all taken, also if a sink gets them")
   Step step(fixture.context(), fixture.now, fixture.primary().effects());
   prepare_session(step, std::string(kSinkPrefix) + "db", {entry("t", 1)});
   fixture.settle();
-  Client& one = join_bridge(fixture, "one");
-  Client& two = join_bridge(fixture, "two");
+  Client& first = join_bridge(fixture, "one");
+  Client& second = join_bridge(fixture, "two");
   for (int i = 0; i < 300; ++i) {
-    (i == 0 ? one : two).publish("t", "1", 2);
+    (i == 0 ? first : second).publish("t", "1", 2);
     REQUIRE(payloads(reader).size() == 1);
   }
   CHECK(fixture.context().telemetry.notes.problems.list().empty());

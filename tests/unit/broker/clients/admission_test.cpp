@@ -92,23 +92,23 @@ TEST_CASE("without limits nobody is counted") {
 TEST_CASE("an address has as many connections as it may, and eight are told") {
   const LimitsConfig limits = address_limits(2, 0);
   Admission admission((ListenerLimits(limits)));
-  const std::string one = "192.0.2.7:1";
+  const std::string address = "192.0.2.7:1";
   for (int i = 0; i < 2; ++i)
-    CHECK(admission.open(one, limits, {0}).result == AdmissionResult::admitted);
+    CHECK(admission.open(address, limits, {0}).result == AdmissionResult::admitted);
   for (std::uint32_t i = 0; i < Admission::kRefusalsMax; ++i) {
-    const auto refused = admission.open(one, limits, {0});
+    const auto refused = admission.open(address, limits, {0});
     CHECK(refused.result == AdmissionResult::too_many);
     CHECK_FALSE(refused.closed_at_once);
   }
-  CHECK(admission.open(one, limits, {0}).closed_at_once);
+  CHECK(admission.open(address, limits, {0}).closed_at_once);
   CHECK(admission.open("192.0.2.8:1", limits, {0}).result == AdmissionResult::admitted);
 
-  admission.close(one, AdmissionResult::closed_at_once, {0});
-  CHECK(admission.open(one, limits, {0}).closed_at_once);
-  admission.close(one, AdmissionResult::too_many, {0});
-  CHECK_FALSE(admission.open(one, limits, {0}).closed_at_once);
-  admission.close(one, AdmissionResult::admitted, {0});
-  CHECK(admission.open(one, limits, {0}).result == AdmissionResult::admitted);
+  admission.close(address, AdmissionResult::closed_at_once, {0});
+  CHECK(admission.open(address, limits, {0}).closed_at_once);
+  admission.close(address, AdmissionResult::too_many, {0});
+  CHECK_FALSE(admission.open(address, limits, {0}).closed_at_once);
+  admission.close(address, AdmissionResult::admitted, {0});
+  CHECK(admission.open(address, limits, {0}).result == AdmissionResult::admitted);
   CHECK(admission.open("unix", limits, {0}).result == AdmissionResult::uncounted);
 }
 

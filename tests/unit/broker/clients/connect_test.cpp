@@ -149,13 +149,15 @@ TEST_CASE("[MQTT-3.1.3-6, MQTT-3.1.3-7, MQTT-3.2.2-16] an empty client id gets o
   Fixture fixture;
   Client& first = fixture.join(v5(""));
   Client& second = fixture.join(v5("", 0, true));
-  const std::string* one = first.connack.properties.text(PropertyId::assigned_client_identifier);
-  const std::string* other = second.connack.properties.text(PropertyId::assigned_client_identifier);
-  REQUIRE(one);
-  REQUIRE(other);
-  CHECK(one->size() == 41);
-  CHECK(*one != *other);
-  CHECK(fixture.state().find_session(*one) != nullptr);
+  const std::string* first_id =
+      first.connack.properties.text(PropertyId::assigned_client_identifier);
+  const std::string* second_id =
+      second.connack.properties.text(PropertyId::assigned_client_identifier);
+  REQUIRE(first_id);
+  REQUIRE(second_id);
+  CHECK(first_id->size() == 41);
+  CHECK(*first_id != *second_id);
+  CHECK(fixture.state().find_session(*first_id) != nullptr);
 }
 
 TEST_CASE("[MQTT311-3.1.3-7, MQTT311-3.1.3-8] an empty client id needs Clean Session 1") {
@@ -343,7 +345,8 @@ TEST_CASE("a client is the user of its certificate, whatever user name it sends"
 }
 
 TEST_CASE("what a handshake took before counts to the time for CONNECT") {
-  const auto config = config_with([](Config& one) { one.limits.connect_timeout = 1'000ms; });
+  const auto config =
+      config_with([](Config& changed) { changed.limits.connect_timeout = 1'000ms; });
   for (const Milliseconds waited : {0ms, 400ms, 5'000ms}) {
     Fixture fixture(config);
     Origin origin;

@@ -12,11 +12,11 @@ namespace {
 constexpr Instant kNow{1'700'000'000'000};
 
 RepeatedLogin login(char digest, std::string client, Instant at) {
-  RepeatedLogin one;
-  one.digest.fill(digest);
-  one.client_id = std::move(client);
-  one.last = at;
-  return one;
+  RepeatedLogin repeated;
+  repeated.digest.fill(digest);
+  repeated.client_id = std::move(client);
+  repeated.last = at;
+  return repeated;
 }
 
 const std::string kHere = "192.0.2.7:1";

@@ -272,9 +272,9 @@ TEST_CASE("after a takeover the wills of clients that do not come back are publi
   CHECK(dashboard.next().empty());
   fixture.advance(1ms);
   std::vector<std::string> wills;
-  for (std::string one = dashboard.next_acknowledged(); !one.empty();
-       one = dashboard.next_acknowledged())
-    wills.push_back(one.substr(0, one.find(' ')));
+  for (std::string received = dashboard.next_acknowledged(); !received.empty();
+       received = dashboard.next_acknowledged())
+    wills.push_back(received.substr(0, received.find(' ')));
   std::sort(wills.begin(), wills.end());
   CHECK(wills == std::vector<std::string>{"w/brief", "w/lasting", "w/volatile"});
   fixture.advance(100s);

@@ -22,8 +22,8 @@ std::map<std::string, DeviceReport> devices_of(Fixture& fixture,
   LastVisits visits = last_visits(recorded(fixture, timeline::Kind::connected,
                                            timeline::Kind::disconnected, timeline::Kind::refused));
   for (DeviceCursor cursor; !cursor.done;) {
-    for (const DeviceReport& one : list_devices(fixture.context(), visits, cursor))
-      CHECK(devices.emplace(one.client_id, one).second);
+    for (const DeviceReport& report : list_devices(fixture.context(), visits, cursor))
+      CHECK(devices.emplace(report.client_id, report).second);
     if (between) between(++page);
   }
   return devices;

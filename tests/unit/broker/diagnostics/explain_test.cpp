@@ -50,7 +50,7 @@ Explained explain(Fixture& fixture, const std::string& client_id, const std::str
   for (const Record& record : fixture.records()) trail.add_record(*open_record(record.bytes));
   auto entries = recorded(fixture, timeline::Kind::connected, timeline::Kind::disconnected,
                           timeline::Kind::refused, timeline::Kind::denied, timeline::Kind::dropped);
-  std::erase_if(entries, [&](const timeline::Entry& one) { return one.subject != client_id; });
+  std::erase_if(entries, [&](const timeline::Entry& entry) { return entry.subject != client_id; });
   const auto rows = merge_timeline(merge(std::move(ring), trail.rows()), entries);
   Explained explained;
   for (const HistoryRow& row : rows) explained.rows.push_back(line_of(row));
@@ -58,9 +58,10 @@ Explained explain(Fixture& fixture, const std::string& client_id, const std::str
   if (topic.empty()) return explained;
   SubscriptionCursor cursor;
   std::vector<SubscriptionReport> matching = list_subscriptions_of(context, client_id, cursor);
-  std::erase_if(matching, [&](const auto& one) { return !matches(one.filter, topic); });
-  for (std::string& one : explain_subscriptions(snapshot, topic, matching))
-    explained.sentences.push_back(std::move(one));
+  std::erase_if(matching,
+                [&](const auto& subscription) { return !matches(subscription.filter, topic); });
+  for (std::string& line : explain_subscriptions(snapshot, topic, matching))
+    explained.sentences.push_back(std::move(line));
   return explained;
 }
 

@@ -136,10 +136,10 @@ TEST_CASE("a list of more than a page comes in pages, each session once") {
 
 TEST_CASE("subscriptions are listed with their options, of all clients and of one") {
   Fixture fixture;
-  Client& one = fixture.join(v5("one"));
+  Client& client = fixture.join(v5("one"));
   mqtt::SubscribeEntry wanted = entry("a/+", 2);
   wanted.no_local = true;
-  one.subscribe(wanted, 9);
+  client.subscribe(wanted, 9);
   fixture.join(v5("two")).subscribe("$share/g/b", 1);
   const auto all = all_pages<SubscriptionCursor>(
       [&](SubscriptionCursor& cursor) { return list_subscriptions(fixture.context(), cursor); });

@@ -110,9 +110,9 @@ TEST_CASE("a topic is followed through a queue that also holds other topics") {
   trail.add_record(
       record({Sent{kOne, 1}, Sent{kOne, 2}, Acknowledged{kOne, 1}, Acknowledged{kOne, 2}}));
   Lines events;
-  for (const History::TopicRow& one : trail.merge({}))
-    events.push_back(std::string(name(one.row.kind)) + " " +
-                     std::to_string(number(one.row.message)) + one.row.client);
+  for (const History::TopicRow& row : trail.merge({}))
+    events.push_back(std::string(name(row.row.kind)) + " " +
+                     std::to_string(number(row.row.message)) + row.row.client);
   CHECK(events == Lines{"PUBLISH in 5", "queued 5c", "PUBLISH in 7", "queued 7c", "discarded 5c",
                         "PUBLISH out 7c", "acknowledged 7c"});
 }

@@ -48,11 +48,12 @@ struct RecordingPair {
   // Returns "SUBJECT START-END" for each episode, with "?" after an unknown end.
   std::string episodes(std::string_view peer = {}) {
     std::string text;
-    for (const auto& one : problem_episodes(entries, nodes[primary].problems.list(), peer, kAhead))
-      text +=
-          fmt::format("{} {}-{}{};", one.problem.subject, (one.problem.since - kFirst) / 1s,
-                      one.ended_at.is_never() ? "" : std::to_string((one.ended_at - kFirst) / 1s),
-                      one.was_interrupted ? "?" : "");
+    for (const auto& episode :
+         problem_episodes(entries, nodes[primary].problems.list(), peer, kAhead))
+      text += fmt::format(
+          "{} {}-{}{};", episode.problem.subject, (episode.problem.since - kFirst) / 1s,
+          episode.ended_at.is_never() ? "" : std::to_string((episode.ended_at - kFirst) / 1s),
+          episode.was_interrupted ? "?" : "");
     return text;
   }
 

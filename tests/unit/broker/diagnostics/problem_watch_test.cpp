@@ -8,8 +8,8 @@ namespace {
 std::vector<std::string> findings(Fixture& fixture, ProblemWatch& watch) {
   watch.poll(fixture.context(), fixture.now);
   std::vector<std::string> all;
-  for (const Problem& one : fixture.context().telemetry.notes.problems.list())
-    all.push_back(one.subject + ": " + finding_of(one));
+  for (const Problem& problem : fixture.context().telemetry.notes.problems.list())
+    all.push_back(problem.subject + ": " + finding_of(problem));
   return all;
 }
 

@@ -43,17 +43,17 @@ struct Previewed {
     for (std::uint64_t next = UINT64_MAX; next != 0;)
       preview.add_published(fixture.context().telemetry.history.page_published(next, 100));
     for (SubscriptionCursor cursor; !cursor.session.done; ++pages)
-      for (const RightsHolder& one : list_rights_holders(fixture.context(), cursor))
-        preview.add(one);
+      for (const RightsHolder& holder : list_rights_holders(fixture.context(), cursor))
+        preview.add(holder);
   }
 
   // Returns the effect on each affected subscription.
   [[nodiscard]] Outcomes effects() const {
     Outcomes all;
     for (std::size_t i = 0; i < kRuleEffects; ++i)
-      for (const RuleExample& one : preview.total(static_cast<RuleEffect>(i)).examples)
-        if (!one.filter.empty())
-          all[one.client_id + " " + one.filter] = name(static_cast<RuleEffect>(i));
+      for (const RuleExample& example : preview.total(static_cast<RuleEffect>(i)).examples)
+        if (!example.filter.empty())
+          all[example.client_id + " " + example.filter] = name(static_cast<RuleEffect>(i));
     return all;
   }
 

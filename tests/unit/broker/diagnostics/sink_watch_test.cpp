@@ -47,65 +47,65 @@ struct SinkFixture {
 TEST_CASE("messages that wait a minute for an absent sink are a problem until it has them") {
   Config config = quiet();
   config.limits.bridge_queued_messages = 20;
-  SinkFixture one(config);
-  one.sink->lose();
-  one.run(5s, 2);
-  one.run(55s);
-  CHECK(one.backlog() == "");
-  one.run(35s);
-  CHECK(one.backlog() ==
+  SinkFixture watched(config);
+  watched.sink->lose();
+  watched.run(5s, 2);
+  watched.run(55s);
+  CHECK(watched.backlog() == "");
+  watched.run(35s);
+  CHECK(watched.backlog() ==
         "2 messages, the oldest for at least 1 min 30 s; the sink is not connected; the queue is "
         "10 % full, and drops its oldest messages at 20 messages or 4.0 GB");
-  one.sink = one.join();
-  one.run(5s, 0, 2);
-  CHECK(one.backlog() == "");
+  watched.sink = watched.join();
+  watched.run(5s, 0, 2);
+  CHECK(watched.backlog() == "");
 }
 
 TEST_CASE("a sink that falls behind has a backlog, and one that catches up or keeps up has none") {
-  SinkFixture one;
-  one.run(5s, 1);
-  one.run(120s, 1, 1);  // The queue is never empty.
-  CHECK(one.problems().list().empty());
-  one.run(120s, 4, 1);
-  CHECK(one.backlog().find("the sink is connected") != std::string::npos);
-  one.run(60s, 0, 2);
-  CHECK(one.backlog() == "");
-  one.run(70s, 0, 2);
-  CHECK(one.backlog() == "");
-  CHECK(inspect_sinks(one.fixture.state()).at("$sink/a").messages == 21);
+  SinkFixture watched;
+  watched.run(5s, 1);
+  watched.run(120s, 1, 1);  // The queue is never empty.
+  CHECK(watched.problems().list().empty());
+  watched.run(120s, 4, 1);
+  CHECK(watched.backlog().find("the sink is connected") != std::string::npos);
+  watched.run(60s, 0, 2);
+  CHECK(watched.backlog() == "");
+  watched.run(70s, 0, 2);
+  CHECK(watched.backlog() == "");
+  CHECK(inspect_sinks(watched.fixture.state()).at("$sink/a").messages == 21);
 }
 
 TEST_CASE("a backlog is found after a restart, although its messages are only on disk") {
   Config config = quiet();
   config.memory.message_cache_bytes = 1;
-  SinkFixture one(config);
-  one.sink->lose();
-  for (int i = 0; i < 3; ++i) one.publisher->publish("t", "x", 1);
+  SinkFixture watched(config);
+  watched.sink->lose();
+  for (int i = 0; i < 3; ++i) watched.publisher->publish("t", "x", 1);
   for (int i = 0; i < 3; ++i) {
-    one.fixture.advance(2s);
-    one.fixture.settle();
+    watched.fixture.advance(2s);
+    watched.fixture.settle();
   }
-  one.fixture.restart();
-  REQUIRE(one.fixture.state().find_session("$sink/a")->outgoing[0].on_disk());
-  one.run(125s);
-  CHECK(one.backlog().starts_with("3 messages, the oldest for at least 2 min"));
+  watched.fixture.restart();
+  REQUIRE(watched.fixture.state().find_session("$sink/a")->outgoing[0].on_disk());
+  watched.run(125s);
+  CHECK(watched.backlog().starts_with("3 messages, the oldest for at least 2 min"));
 }
 
 TEST_CASE("only sinks with a subscription have metrics, and idle sessions cause no problem") {
-  SinkFixture one;
-  one.fixture.join_trusted(v5("$sink/kafka/orders/0", 100'000));
-  one.fixture.join_trusted(v5("$sink/kafka/orders/1", 100'000)).lose();
-  one.run(120s);
-  CHECK(one.problems().list().empty());
-  one.run(5s, 3);
-  const auto sinks = inspect_sinks(one.fixture.state());
+  SinkFixture watched;
+  watched.fixture.join_trusted(v5("$sink/kafka/orders/0", 100'000));
+  watched.fixture.join_trusted(v5("$sink/kafka/orders/1", 100'000)).lose();
+  watched.run(120s);
+  CHECK(watched.problems().list().empty());
+  watched.run(5s, 3);
+  const auto sinks = inspect_sinks(watched.fixture.state());
   REQUIRE(sinks.size() == 1);
   CHECK(sinks.at("$sink/a").messages == 3);
   CHECK(sinks.at("$sink/a").connected);
-  one.sink->lose();
-  CHECK_FALSE(inspect_sinks(one.fixture.state()).at("$sink/a").connected);
-  one.fixture.join_trusted(v5("$sink/a", 0, true)).disconnect();
-  CHECK(one.fixture.state().sinks().size() == 2);
+  watched.sink->lose();
+  CHECK_FALSE(inspect_sinks(watched.fixture.state()).at("$sink/a").connected);
+  watched.fixture.join_trusted(v5("$sink/a", 0, true)).disconnect();
+  CHECK(watched.fixture.state().sinks().size() == 2);
 }
 
 }  // namespace tandemq

@@ -11,8 +11,8 @@ namespace {
 Lines listed(Fixture& fixture) {
   Lines lines;
   for (SparkplugCursor cursor; !cursor.done;)
-    for (const SparkplugReport& one : list_sparkplug(fixture.context(), cursor))
-      lines.push_back(one.name + " " + std::string(one.state));
+    for (const SparkplugReport& report : list_sparkplug(fixture.context(), cursor))
+      lines.push_back(report.name + " " + std::string(report.state));
   return lines;
 }
 
@@ -26,8 +26,9 @@ Lines problems_of(Fixture& fixture) {
     fixture.advance(500ms);
   }
   Lines lines;
-  for (const Problem& one : problems.list())
-    if (!one.resolved) lines.push_back(std::string(rule_of(one.kind).name) + " " + one.subject);
+  for (const Problem& problem : problems.list())
+    if (!problem.resolved)
+      lines.push_back(std::string(rule_of(problem.kind).name) + " " + problem.subject);
   return lines;
 }
 

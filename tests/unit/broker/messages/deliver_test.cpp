@@ -326,21 +326,21 @@ TEST_CASE("a backlog is sent, and sent again, only as far as it fits into the ou
     std::size_t size;
     std::size_t sent;
   };
-  for (const Case one : {Case{false, 1'000, 150}, {true, 1'000, 150}, {false, 10'000, 100}}) {
+  for (const Case test_case : {Case{false, 1'000, 150}, {true, 1'000, 150}, {false, 10'000, 100}}) {
     Fixture fixture(config);
     Client& first = fixture.join(v5("c", 100));
     first.subscribe("t", 1);
-    if (!one.was_in_flight) first.lose();
+    if (!test_case.was_in_flight) first.lose();
     Client& publisher = fixture.join(v5("p"));
-    const std::string payload(one.size - 1, 'x');  // The topic counts, too.
+    const std::string payload(test_case.size - 1, 'x');  // The topic counts, too.
     fixture.batch([&] {
       for (int i = 0; i < 300; ++i) publisher.send(message("t", payload, 1, 1));
     });
-    if (one.was_in_flight) first.lose();
+    if (test_case.was_in_flight) first.lose();
     Client& client = fixture.join(v5("c", 100));
     fixture.advance(0ms);
     const std::vector<mqtt::Packet> got = client.drain();
-    REQUIRE(got.size() == one.sent);
+    REQUIRE(got.size() == test_case.sent);
     client.acknowledge(std::get<mqtt::Publish>(got.front()));
     CHECK(client.drain().size() == 1);
   }

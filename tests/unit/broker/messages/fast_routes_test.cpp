@@ -67,18 +67,18 @@ struct Busy {
 }  // namespace
 
 TEST_CASE("a busy publisher gets one route for each topic, with its receivers") {
-  Busy one;
-  flood(one.publisher);
-  REQUIRE(one.publisher.routes.size() == 1);
-  const FastRoute& route = *one.publisher.routes[0];
+  Busy busy;
+  flood(busy.publisher);
+  REQUIRE(busy.publisher.routes.size() == 1);
+  const FastRoute& route = *busy.publisher.routes[0];
   CHECK(route.topic == "hall/t");
   REQUIRE(route.receivers.size() == 2);
   CHECK(route.receivers[0].connection == ConnectionId::none);
-  CHECK(route.receivers[1].connection == one.receiver.id());
+  CHECK(route.receivers[1].connection == busy.receiver.id());
   CHECK(route.receivers[1].subscription_ids == SubscriptionIds{7});
-  one.publisher.send(message("unread", "x"));
-  REQUIRE(one.publisher.routes.size() == 2);
-  CHECK(one.publisher.routes[1]->receivers.empty());
+  busy.publisher.send(message("unread", "x"));
+  REQUIRE(busy.publisher.routes.size() == 2);
+  CHECK(busy.publisher.routes[1]->receivers.empty());
 }
 
 TEST_CASE("a publisher of 100 messages a second gets no route") {
@@ -94,54 +94,55 @@ TEST_CASE("a publisher of 100 messages a second gets no route") {
 TEST_CASE("each change that may concern a route revokes it") {
   using Change = std::function<void(Busy&)>;
   const std::vector<std::pair<std::string, Change>> changes = {
-      {"a new subscription", [](auto& one) { one.fixture.join(v5("new")).subscribe("+/t"); }},
-      {"a shared one", [](auto& one) { one.fixture.join(v5("new")).subscribe("$share/g/hall/#"); }},
-      {"a new identifier", [](auto& one) { one.receiver.subscribe(entry("hall/#"), 8); }},
-      {"UNSUBSCRIBE", [](auto& one) { one.receiver.unsubscribe("hall/#"); }},
-      {"a receiver leaves", [](auto& one) { one.receiver.lose(); }},
-      {"a receiver is back", [](auto& one) { one.fixture.join(v5("away", 1'000)); }},
-      {"a session ends", [](auto& one) { one.fixture.join(v5("away", 0, true)); }},
-      {"a receiver is taken over", [](auto& one) { one.fixture.join(v5("receiver", 1'000)); }},
-      {"the publisher is taken over", [](auto& one) { one.fixture.join(v5("publisher")); }},
-      {"QoS 1", [](auto& one) { one.publisher.publish("other", "x", 1); }},
-      {"a retained message", [](auto& one) { one.publisher.send(retained("other", "x")); }},
+      {"a new subscription", [](auto& busy) { busy.fixture.join(v5("new")).subscribe("+/t"); }},
+      {"a shared one",
+       [](auto& busy) { busy.fixture.join(v5("new")).subscribe("$share/g/hall/#"); }},
+      {"a new identifier", [](auto& busy) { busy.receiver.subscribe(entry("hall/#"), 8); }},
+      {"UNSUBSCRIBE", [](auto& busy) { busy.receiver.unsubscribe("hall/#"); }},
+      {"a receiver leaves", [](auto& busy) { busy.receiver.lose(); }},
+      {"a receiver is back", [](auto& busy) { busy.fixture.join(v5("away", 1'000)); }},
+      {"a session ends", [](auto& busy) { busy.fixture.join(v5("away", 0, true)); }},
+      {"a receiver is taken over", [](auto& busy) { busy.fixture.join(v5("receiver", 1'000)); }},
+      {"the publisher is taken over", [](auto& busy) { busy.fixture.join(v5("publisher")); }},
+      {"QoS 1", [](auto& busy) { busy.publisher.publish("other", "x", 1); }},
+      {"a retained message", [](auto& busy) { busy.publisher.send(retained("other", "x")); }},
       {"a large message",
-       [](auto& one) { one.publisher.publish("hall/t", std::string(kFastPayloadMax + 1, 'x')); }},
+       [](auto& busy) { busy.publisher.publish("hall/t", std::string(kFastPayloadMax + 1, 'x')); }},
       {"a property",
-       [](auto& one) {
-         one.publisher.send(with(message("hall/t", "x"), PropertyId::message_expiry_interval, 9U));
+       [](auto& busy) {
+         busy.publisher.send(with(message("hall/t", "x"), PropertyId::message_expiry_interval, 9U));
        }},
       {"a SUBSCRIBE in pages",
-       [](auto& one) {
+       [](auto& busy) {
          mqtt::Subscribe packet;
          packet.packet_id = 1;
          for (int i = 0; i < 300; ++i) packet.entries.push_back(entry("f/" + std::to_string(i)));
-         one.publisher.send(std::move(packet));
+         busy.publisher.send(std::move(packet));
        }},
       {"a reload",
-       [](auto& one) {
-         one.fixture.primary().broker().reload(quiet(), one.fixture.context().policy.access,
-                                               one.fixture.now, one.fixture.primary().effects());
+       [](auto& busy) {
+         busy.fixture.primary().broker().reload(quiet(), busy.fixture.context().policy.access,
+                                                busy.fixture.now, busy.fixture.primary().effects());
        }},
-      {"the end of the lease", [](auto& one) { one.fixture.advance(FastRoutes::kLease); }},
+      {"the end of the lease", [](auto& busy) { busy.fixture.advance(FastRoutes::kLease); }},
   };
   for (const auto& [what, change] : changes) {
     const std::string name = what;
     CAPTURE(name);
-    Busy one;
-    change(one);
-    CHECK_FALSE(has_route(one.publisher));
+    Busy busy;
+    change(busy);
+    CHECK_FALSE(has_route(busy.publisher));
   }
 }
 
 TEST_CASE("clients that come, subscribe to other topics and go leave a route alone") {
-  Busy one;
-  Client& other = one.fixture.join(v5("other", 10));
+  Busy busy;
+  Client& other = busy.fixture.join(v5("other", 10));
   other.subscribe("yard/#");
   other.publish("hall/t", "x", 1);
   other.unsubscribe("yard/#");
   other.disconnect();
-  CHECK(has_route(one.publisher));
+  CHECK(has_route(busy.publisher));
 }
 
 TEST_CASE("a message that needs more than forwarding gets no route") {
@@ -187,44 +188,44 @@ TEST_CASE("QoS 0 that may be queued gets no route") {
 }
 
 TEST_CASE("no route lets a message overtake one that waits for its commit") {
-  Busy one;
-  one.fixture.holds_commits = true;
-  one.publisher.send(message("hall/t", "first", 1, 1));
-  flood(one.publisher);
-  one.fixture.commit();
-  CHECK_FALSE(has_route(one.publisher));
-  flood(one.publisher);
-  CHECK(has_route(one.publisher));
+  Busy busy;
+  busy.fixture.holds_commits = true;
+  busy.publisher.send(message("hall/t", "first", 1, 1));
+  flood(busy.publisher);
+  busy.fixture.commit();
+  CHECK_FALSE(has_route(busy.publisher));
+  flood(busy.publisher);
+  CHECK(has_route(busy.publisher));
 }
 
 TEST_CASE("a publisher with too many topics has no routes until the lease ends") {
-  Busy one;
+  Busy busy;
   for (std::size_t i = 0; i < FastRoutes::kRoutesPerPublisherMax; ++i)
-    one.publisher.send(message("tag/" + std::to_string(i), "x"));
-  flood(one.publisher);
-  CHECK(one.publisher.routes.size() == FastRoutes::kRoutesPerPublisherMax);
-  CHECK_FALSE(has_route(one.publisher));
-  one.fixture.advance(FastRoutes::kLease);
-  CHECK(one.fixture.context().routing.fast.topics.size() == 0);
-  flood(one.publisher);
-  CHECK(has_route(one.publisher));
+    busy.publisher.send(message("tag/" + std::to_string(i), "x"));
+  flood(busy.publisher);
+  CHECK(busy.publisher.routes.size() == FastRoutes::kRoutesPerPublisherMax);
+  CHECK_FALSE(has_route(busy.publisher));
+  busy.fixture.advance(FastRoutes::kLease);
+  CHECK(busy.fixture.context().routing.fast.topics.size() == 0);
+  flood(busy.publisher);
+  CHECK(has_route(busy.publisher));
 }
 
 TEST_CASE("forwarded messages are counted and explained like others") {
-  Busy one;
-  BrokerContext& context = one.fixture.context();
+  Busy busy;
+  BrokerContext& context = busy.fixture.context();
   const Counters before = context.telemetry.counters;
-  const Connection& receiver = *context.clients.connections.find(one.receiver.id());
+  const Connection& receiver = *context.clients.connections.find(busy.receiver.id());
   const std::uint64_t sent_before = receiver.sent_count;
-  one.fixture.advance(100ms);
-  one.fixture.step(Forwarded{one.publisher.id(), one.publisher.routes[0], 500, 2'000});
+  busy.fixture.advance(100ms);
+  busy.fixture.step(Forwarded{busy.publisher.id(), busy.publisher.routes[0], 500, 2'000});
   const Counters& after = context.telemetry.counters;
   CHECK(after.messages_received[0] - before.messages_received[0] == 500);
   CHECK(after.messages_sent[0] - before.messages_sent[0] == 500);
   CHECK(after.bytes_sent - before.bytes_sent == 2'000);
   CHECK(after.messages_on_route == 500);
   CHECK(receiver.sent_count - sent_before == 500);
-  CHECK(context.clients.connections.find(one.publisher.id())->received_at == one.fixture.now);
+  CHECK(context.clients.connections.find(busy.publisher.id())->received_at == busy.fixture.now);
 
   HistoryCursor cursor = context.telemetry.history.walk("receiver", receiver.session);
   const HistoryRow row = context.telemetry.history.page(cursor, 10, 1).at(0);
@@ -235,28 +236,28 @@ TEST_CASE("forwarded messages are counted and explained like others") {
 }
 
 TEST_CASE("a watch of topics replaces the routes with ones that report the last payload") {
-  Busy one;
-  BrokerContext& context = one.fixture.context();
+  Busy busy;
+  BrokerContext& context = busy.fixture.context();
   const TopicMeter& meter = context.telemetry.topic_meter;
-  CHECK(one.publisher.routes.back()->sample_bytes == 0);
-  begin_topic_watch(context, std::make_shared<TopicWatch>(), one.fixture.now);
-  CHECK_FALSE(has_route(one.publisher));
-  flood(one.publisher);
-  REQUIRE(has_route(one.publisher));
-  CHECK(one.publisher.routes.back()->sample_bytes == TopicMeter::kValueBytesMax);
+  CHECK(busy.publisher.routes.back()->sample_bytes == 0);
+  begin_topic_watch(context, std::make_shared<TopicWatch>(), busy.fixture.now);
+  CHECK_FALSE(has_route(busy.publisher));
+  flood(busy.publisher);
+  REQUIRE(has_route(busy.publisher));
+  CHECK(busy.publisher.routes.back()->sample_bytes == TopicMeter::kValueBytesMax);
 
   const auto watch = std::make_shared<TopicWatch>(TopicWatch{{}, TopicTap("hall/t")});
-  begin_topic_watch(context, watch, one.fixture.now);
-  flood(one.publisher);
-  REQUIRE(has_route(one.publisher));
-  CHECK(one.publisher.routes.back()->sample_bytes == kFastPayloadMax);
-  watch->tap->take(one.fixture.now);
+  begin_topic_watch(context, watch, busy.fixture.now);
+  flood(busy.publisher);
+  REQUIRE(has_route(busy.publisher));
+  CHECK(busy.publisher.routes.back()->sample_bytes == kFastPayloadMax);
+  watch->tap->take(busy.fixture.now);
   const std::uint32_t before = meter.find("hall")->messages_below;
-  one.fixture.step(
-      Forwarded{one.publisher.id(), one.publisher.routes.back(), 500, 2'000, "21.5", 4});
+  busy.fixture.step(
+      Forwarded{busy.publisher.id(), busy.publisher.routes.back(), 500, 2'000, "21.5", 4});
   CHECK(meter.find("hall")->messages_below - before == 500);
   CHECK(std::string(meter.value_of(*meter.find("hall/t")).value()) == "21.5");
-  const TopicTap::Taken taken = watch->tap->take(one.fixture.now);
+  const TopicTap::Taken taken = watch->tap->take(busy.fixture.now);
   CHECK(taken.has_skipped);
   CHECK(taken.samples.at(0).message.payload == "21.5");
   CHECK(taken.samples.at(0).message.publisher == "publisher");

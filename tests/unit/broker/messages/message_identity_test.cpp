@@ -17,8 +17,9 @@ mqtt::Connect asking(mqtt::Connect connect) {
 
 std::vector<std::string> user_values(const mqtt::Properties& properties, std::string_view name) {
   std::vector<std::string> values;
-  for (const mqtt::Property& one : properties.list())
-    if (one.id == mqtt::PropertyId::user_property && one.text == name) values.push_back(one.value);
+  for (const mqtt::Property& property : properties.list())
+    if (property.id == mqtt::PropertyId::user_property && property.text == name)
+      values.push_back(property.value);
   return values;
 }
 
@@ -26,8 +27,8 @@ std::vector<std::string> identities(Client& client) {
   std::vector<std::string> all;
   for (mqtt::Packet& packet : client.drain())
     if (const auto* message = std::get_if<mqtt::Publish>(&packet))
-      for (std::string& one : user_values(message->properties, mqtt::kIdentityProperty))
-        all.push_back(std::move(one));
+      for (std::string& value : user_values(message->properties, mqtt::kIdentityProperty))
+        all.push_back(std::move(value));
   return all;
 }
 

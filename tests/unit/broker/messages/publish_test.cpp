@@ -155,12 +155,12 @@ TEST_CASE(
   config.limits.max_qos = 1;
   config.mqtt.retain_available = false;
   Fixture fixture(config);
-  Client& one = fixture.join(v5("a"));
-  one.send(message("t", "x", 2, 1));
-  CHECK(one.next() == "DISCONNECT 0x9B");
-  Client& two = fixture.join(v5("b"));
-  two.send(retained("t", "x"));
-  CHECK(two.next() == "DISCONNECT 0x9A");
+  Client& first = fixture.join(v5("a"));
+  first.send(message("t", "x", 2, 1));
+  CHECK(first.next() == "DISCONNECT 0x9B");
+  Client& second = fixture.join(v5("b"));
+  second.send(retained("t", "x"));
+  CHECK(second.next() == "DISCONNECT 0x9A");
 }
 
 TEST_CASE("[MQTT-3.3.4-6] a Subscription Identifier in a client's PUBLISH is a protocol error") {

@@ -68,9 +68,9 @@ TEST_CASE("a client of MQTT 3 and a bridge that is away get one copy for all ide
   Fixture fixture;
   Client& client = fixture.join(v5("c", 100));
   std::uint32_t identifier = 0;
-  for (mqtt::SubscribeEntry one : {entry("t", 2), entry("#", 2)}) {
-    one.no_local = one.retain_as_published = true;
-    client.subscribe(one, ++identifier);
+  for (mqtt::SubscribeEntry wanted : {entry("t", 2), entry("#", 2)}) {
+    wanted.no_local = wanted.retain_as_published = true;
+    client.subscribe(wanted, ++identifier);
   }
   client.disconnect();
   SUBCASE("away") {}

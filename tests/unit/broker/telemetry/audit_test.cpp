@@ -122,10 +122,10 @@ TEST_CASE("a fan-out that is denied is one line for each client") {
                                       "pattern deny secret\n"
                                       "user writer\n"
                                       "topic write #\n"));
-  Client& one = fixture.join(v5("one"));
-  Client& two = fixture.join(v5("two"));
-  one.subscribe("#");
-  two.subscribe("#");
+  Client& first = fixture.join(v5("one"));
+  Client& second = fixture.join(v5("two"));
+  first.subscribe("#");
+  second.subscribe("#");
   Trail trail(fixture);
   Message message;
   message.topic = "secret";

@@ -49,15 +49,15 @@ TEST_CASE("$SYS has the topics that dashboards for Mosquitto read, each with a n
       {"retained messages/count", "1"}, {"store/messages/count", "1"},
       {"messages/stored", "1"},         {"subscriptions/count", "2"},
   };
-  for (const auto& one : expected) {
-    INFO(one.first);
-    CHECK(values[one.first] == one.second);
+  for (const auto& metric : expected) {
+    INFO(metric.first);
+    CHECK(values[metric.first] == metric.second);
   }
   CHECK(std::stoi(values["store/messages/bytes"]) > 0);
   // 1,000 bytes in the first 10 s are 6,000 a minute; an average of 1 minute is on its way there.
-  const double one = std::stod(values["load/bytes/received/1min"]);
+  const double one_minute = std::stod(values["load/bytes/received/1min"]);
   const double fifteen = std::stod(values["load/bytes/received/15min"]);
-  CHECK((one > fifteen && fifteen > 0 && one < 1'000));
+  CHECK((one_minute > fifteen && fifteen > 0 && one_minute < 1'000));
 }
 
 TEST_CASE("a load is the number a minute") {

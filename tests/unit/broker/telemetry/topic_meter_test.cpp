@@ -40,81 +40,81 @@ struct WatchedMeter {
 }  // namespace
 
 TEST_CASE("the meter keeps the beginning of each last value, and counts for all branches") {
-  WatchedMeter one;
-  for (const char* topic : {"a/b/c", "a/b/c", "a/b", "a//", "/x", "/"}) one.add(topic, topic);
-  CHECK(one.meter.find("a")->messages_below == 4);
-  CHECK(one.meter.find("a")->topics_below == 3);
-  CHECK(one.meter.find("")->topics_below == 2);
-  CHECK(one.value("a") == "no value");
-  CHECK(one.value("a/") == "no value");
+  WatchedMeter watched;
+  for (const char* topic : {"a/b/c", "a/b/c", "a/b", "a//", "/x", "/"}) watched.add(topic, topic);
+  CHECK(watched.meter.find("a")->messages_below == 4);
+  CHECK(watched.meter.find("a")->topics_below == 3);
+  CHECK(watched.meter.find("")->topics_below == 2);
+  CHECK(watched.value("a") == "no value");
+  CHECK(watched.value("a/") == "no value");
   for (const char* topic : {"a/b/c", "a/b", "a//", "/x", "/"}) {
-    CHECK(one.value(topic) == topic);
-    CHECK(std::string(one.meter.name_of(*one.meter.find(topic))) == topic);
+    CHECK(watched.value(topic) == topic);
+    CHECK(std::string(watched.meter.name_of(*watched.meter.find(topic))) == topic);
   }
-  one.add("a/b/c", std::string(1'000, 'v'));
-  CHECK(one.value("a/b/c") == std::string(TopicMeter::kValueBytesMax, 'v'));
-  CHECK(one.meter.find("a/b/c")->payload_bytes == 1'000);
-  CHECK(one.value("a/b") == "a/b");
-  one.add("a/b/c", "");
-  CHECK(one.value("a/b/c").empty());
+  watched.add("a/b/c", std::string(1'000, 'v'));
+  CHECK(watched.value("a/b/c") == std::string(TopicMeter::kValueBytesMax, 'v'));
+  CHECK(watched.meter.find("a/b/c")->payload_bytes == 1'000);
+  CHECK(watched.value("a/b") == "a/b");
+  watched.add("a/b/c", "");
+  CHECK(watched.value("a/b/c").empty());
 }
 
 TEST_CASE("names that differ in one byte or only in length are different topics") {
-  WatchedMeter one;
+  WatchedMeter watched;
   std::size_t count = 0;
   for (std::size_t size = 1; size <= 50; ++size)
     for (std::size_t place = 0; place <= size; ++place, ++count) {
       std::string topic(size, 'x');
       if (place < size) topic[place] = 'y';
-      one.add(topic);
+      watched.add(topic);
     }
-  CHECK(one.meter.nodes().size() == count + 1);
+  CHECK(watched.meter.nodes().size() == count + 1);
 }
 
 TEST_CASE("100,000 short topics fit with their values") {
-  WatchedMeter one;
+  WatchedMeter watched;
   for (int i = 0; i < 100'000; ++i)
-    one.add("plant/" + std::to_string(i % 100) + "/" + std::to_string(i), std::to_string(i));
-  CHECK_FALSE(one.meter.has_left_out());
-  CHECK(one.meter.find("plant")->topics_below == 100'000);
-  CHECK(one.value("plant/0/0") == "0");
+    watched.add("plant/" + std::to_string(i % 100) + "/" + std::to_string(i), std::to_string(i));
+  CHECK_FALSE(watched.meter.has_left_out());
+  CHECK(watched.meter.find("plant")->topics_below == 100'000);
+  CHECK(watched.value("plant/0/0") == "0");
 }
 
 TEST_CASE("a full meter says so, keeps its topics, and makes room for a branch that is opened") {
-  WatchedMeter one;
-  one.add("slow/t", "21");
-  one.add(std::string(65'000, 'x'));
-  CHECK(one.value(excerpt(std::string(65'000, 'x'))) == "1");
-  const std::uint32_t kept = one.fill("flood/");
-  CHECK(one.meter.has_left_out());
-  CHECK(one.meter.find("flood")->topics_below == kept);
-  CHECK(one.meter.find("flood")->messages_below == kept + 1);
-  one.add("hall/t");
-  CHECK(one.value("hall") == "no node");
+  WatchedMeter watched;
+  watched.add("slow/t", "21");
+  watched.add(std::string(65'000, 'x'));
+  CHECK(watched.value(excerpt(std::string(65'000, 'x'))) == "1");
+  const std::uint32_t kept = watched.fill("flood/");
+  CHECK(watched.meter.has_left_out());
+  CHECK(watched.meter.find("flood")->topics_below == kept);
+  CHECK(watched.meter.find("flood")->messages_below == kept + 1);
+  watched.add("hall/t");
+  CHECK(watched.value("hall") == "no node");
 
-  one.open({"flood/"});
-  CHECK(one.fill("flood/more") > 1'000);
-  CHECK(one.meter.memory_size() <= TopicMeter::kBytesMax);
-  const std::uint64_t generation = one.meter.generation();
-  one.open({"hall/"});
-  CHECK(one.meter.generation() != generation);
-  CHECK(one.meter.find("flood")->topics_below == kept);
-  one.add("hall/t", "22");
-  CHECK(one.value("hall/t") == "22");
-  CHECK(one.value("slow/t") == "21");
+  watched.open({"flood/"});
+  CHECK(watched.fill("flood/more") > 1'000);
+  CHECK(watched.meter.memory_size() <= TopicMeter::kBytesMax);
+  const std::uint64_t generation = watched.meter.generation();
+  watched.open({"hall/"});
+  CHECK(watched.meter.generation() != generation);
+  CHECK(watched.meter.find("flood")->topics_below == kept);
+  watched.add("hall/t", "22");
+  CHECK(watched.value("hall/t") == "22");
+  CHECK(watched.value("slow/t") == "21");
 }
 
 TEST_CASE("a value without space of its own is kept until later ones overwrite it") {
-  WatchedMeter one;
+  WatchedMeter watched;
   const std::string large(TopicMeter::kValueBytesMax, 'v');
-  for (int i = 0; i < 9'000; ++i) one.add(std::to_string(i), large);
-  one.add("late", "21");
-  CHECK(one.value("late") == "21");
-  for (int i = 0; i < 9'000; ++i) one.add("busy", large);
-  CHECK(one.value("late") == "no value");
-  CHECK(one.value("busy") == large);
-  CHECK(one.value("0") == large);
-  CHECK_FALSE(one.meter.has_left_out());
+  for (int i = 0; i < 9'000; ++i) watched.add(std::to_string(i), large);
+  watched.add("late", "21");
+  CHECK(watched.value("late") == "21");
+  for (int i = 0; i < 9'000; ++i) watched.add("busy", large);
+  CHECK(watched.value("late") == "no value");
+  CHECK(watched.value("busy") == large);
+  CHECK(watched.value("0") == large);
+  CHECK_FALSE(watched.meter.has_left_out());
 }
 
 TEST_CASE("a tap limits the topic and its subtopics separately, and keeps the newest value") {

@@ -67,9 +67,9 @@ TEST_CASE("doctor submits only the faults that the broker cannot find itself") {
   facts.problems.emplace(1, "pump: Cannot log in.");
   CHECK(found(facts, "problems", Diagnosis::Level::warning, "pump"));
   std::string submitted;
-  for (const Diagnosis& one : run_checks(facts))
-    if (one.is_submitted && one.level != Diagnosis::Level::ok)
-      submitted.append(one.check).append(" ");
+  for (const Diagnosis& diagnosis : run_checks(facts))
+    if (diagnosis.is_submitted && diagnosis.level != Diagnosis::Level::ok)
+      submitted.append(diagnosis.check).append(" ");
   CHECK(submitted == "kernel certificates ");
 }
 
@@ -165,18 +165,18 @@ TEST_CASE("a secret that others may read, that is missing or that cannot be seen
 TEST_CASE("a certificate of a listener that is bad, or will soon be, is told with the remedy") {
   Facts facts = sound_facts();
   facts.certificates = {{"mqtts://h:1", "", Days(100), "/etc/key", false}};
-  CertificateFacts& one = facts.certificates.front();
+  CertificateFacts& certificate = facts.certificates.front();
   CHECK(found(facts, "certificates", Diagnosis::Level::ok, "mqtts://h:1 is valid for 100 days"));
-  one.notes = {"the certificate lacks its chain"};
+  certificate.notes = {"the certificate lacks its chain"};
   CHECK(found(facts, "certificates", Diagnosis::Level::warning, "lacks its chain"));
-  one.key_world_readable = true;
+  certificate.key_world_readable = true;
   CHECK(found(facts, "certificates", Diagnosis::Level::warning,
               "/etc/key can be read by every user"));
-  one.expires_in = Days(14) - 1s;
+  certificate.expires_in = Days(14) - 1s;
   CHECK(found(facts, "certificates", Diagnosis::Level::warning, "expires in 13 days"));
-  one.expires_in = -1s;
+  certificate.expires_in = -1s;
   CHECK(found(facts, "certificates", Diagnosis::Level::error, "tandemqctl config reload"));
-  one.problem = "cert = '/a': cannot be read";
+  certificate.problem = "cert = '/a': cannot be read";
   CHECK(found(facts, "certificates", Diagnosis::Level::error, "cannot be read; tandemqd does not"));
 }
 

@@ -188,9 +188,9 @@ TEST_CASE("arguments of 'pair create' that do not fit are refused with the optio
       {balanced({{"proxy", "balancer"}}), "--proxy: "},
       {balanced({{"name", ""}}), "--name=: "},
       {floating("azure"), "expected hetzner, aws, or"}};
-  for (const auto& one : cases) {
-    const std::string text = error(one.first);
-    CHECK_MESSAGE(text.find(one.second) != std::string::npos, text);
+  for (const auto& test_case : cases) {
+    const std::string text = error(test_case.first);
+    CHECK_MESSAGE(text.find(test_case.second) != std::string::npos, text);
   }
   CHECK(error(balanced({{"proxy", "10.0.0.20"}}), "listener = mqtt://0.0.0.0:1884\n")
             .starts_with("--proxy does not change"));

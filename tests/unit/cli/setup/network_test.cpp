@@ -37,8 +37,8 @@ TEST_CASE("the first and the last address of a network are those of no machine")
 TEST_CASE("this machine has a loopback address with its prefix") {
   const auto here = network_addresses();
   REQUIRE(here.has_value());
-  const auto loopback = std::find_if(here->begin(), here->end(), [](const NetworkAddress& one) {
-    return one.address == "127.0.0.1";
+  const auto loopback = std::find_if(here->begin(), here->end(), [](const NetworkAddress& address) {
+    return address.address == "127.0.0.1";
   });
   REQUIRE(loopback != here->end());
   CHECK(loopback->prefix == 8);

@@ -42,7 +42,7 @@ struct Joining {
 
 std::map<std::string, std::string> by_path(const std::vector<ConfigFile>& files) {
   std::map<std::string, std::string> all;
-  for (const ConfigFile& one : files) all[one.path] = one.content;
+  for (const ConfigFile& file : files) all[file.path] = file.content;
   return all;
 }
 

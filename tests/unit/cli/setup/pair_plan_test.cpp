@@ -36,8 +36,9 @@ PairPlan plan_of(const MachineFacts& first, const MachineFacts& second, const Co
 }
 
 bool listens(const Config& config, std::uint16_t port) {
-  return std::any_of(config.listeners.begin(), config.listeners.end(),
-                     [&](const ListenerConfig& one) { return one.port == port && !is_local(one); });
+  return std::any_of(
+      config.listeners.begin(), config.listeners.end(),
+      [&](const ListenerConfig& listener) { return listener.port == port && !is_local(listener); });
 }
 
 }  // namespace

@@ -13,8 +13,8 @@ struct WatchedMachine {
       watch.poll(problems, {free_mb << 20U, fsync_ns, warnings, peer_report}, now += 1s);
     }
     std::string text;
-    for (const Problem& one : problems.list())
-      if (one.is_open()) text += finding_of(one);
+    for (const Problem& problem : problems.list())
+      if (problem.is_open()) text += finding_of(problem);
     return text;
   }
 

@@ -175,7 +175,7 @@ TEST_CASE("a request to a silent built-in witness ends as unknown") {
   LinkFixture fixture;
   std::vector<asio::ip::tcp::socket> sockets;
   PeerListener silent(fixture.io,
-                      [&](asio::ip::tcp::socket one) { sockets.push_back(std::move(one)); });
+                      [&](asio::ip::tcp::socket socket) { sockets.push_back(std::move(socket)); });
   REQUIRE(silent.open("127.0.0.1:0"));
   fixture.endpoint = "127.0.0.1:" + std::to_string(silent.port());
   CHECK(contains(why_of(fixture.read(*fixture.node("east", {"secret"}, 100ms))), fixture.endpoint));

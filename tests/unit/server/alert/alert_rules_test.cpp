@@ -38,10 +38,10 @@ struct Watched {
       if (!message) continue;
       last = *message;
       std::string& line = lines.emplace_back();
-      for (const Alert& one : message->alerts)
-        append_item(line,
-                    fmt::format("{} {}{}", kAlertEventNames.at(static_cast<std::size_t>(one.event)),
-                                one.kind.empty() ? "" : one.kind + " ", one.subject));
+      for (const Alert& alert : message->alerts)
+        append_item(
+            line, fmt::format("{} {}{}", kAlertEventNames.at(static_cast<std::size_t>(alert.event)),
+                              alert.kind.empty() ? "" : alert.kind + " ", alert.subject));
     }
     return lines;
   }
@@ -181,8 +181,8 @@ TEST_CASE("only an unplanned change of the primary is a failover") {
                         "")
             .empty());
   auto restarted = history_of({E::following, E::in_sync});
-  for (const failover::RoleEvent& one : history_of({E::both_wait, E::serving}))
-    restarted.push_back(one);
+  for (const failover::RoleEvent& event : history_of({E::both_wait, E::serving}))
+    restarted.push_back(event);
   CHECK(failover_reason(restarted, "").empty());
 }
 

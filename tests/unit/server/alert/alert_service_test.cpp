@@ -61,9 +61,10 @@ TEST_CASE("a failing channel is a problem, keeps its newest messages, and delays
   node.mail_is_down = true;
   for (std::uint64_t sent = 1; sent <= AlertSender::kQueueMax + 2; ++sent) {
     node.fail_over();
-    node.wait_for(AlertChannel::webhook, [sent](const auto& one) { return one.delivered == sent; });
+    node.wait_for(AlertChannel::webhook,
+                  [sent](const auto& status) { return status.delivered == sent; });
   }
-  node.wait_for(AlertChannel::mail, [](const auto& one) { return one.is_failing; });
+  node.wait_for(AlertChannel::mail, [](const auto& status) { return status.is_failing; });
   node.service.poll(node.facts, node.problems);
   CHECK(node.problems.is_open(ProblemKind::alert_failed, "a"));
   CHECK(node.warnings ==
@@ -73,7 +74,7 @@ TEST_CASE("a failing channel is a problem, keeps its newest messages, and delays
   node.mail_is_down = false;
   for (const AlertService::Test& test : node.service.test(node.facts.wall))
     CHECK(test.outcome.get().is_delivered);
-  node.wait_for(AlertChannel::mail, [](const auto& one) { return one.queued == 0; });
+  node.wait_for(AlertChannel::mail, [](const auto& status) { return status.queued == 0; });
   CHECK(node.service.channels().at(1).delivered == AlertSender::kQueueMax + 1);
   node.service.poll(node.facts, node.problems);
   CHECK_FALSE(node.problems.is_open(ProblemKind::alert_failed, "a"));
@@ -104,7 +105,7 @@ TEST_CASE("the heartbeat is sent once a minute, and only while the node serves")
     for (Seconds passed{}; passed < time; ++passed) {
       node.facts.steady += 1s;
       node.service.poll(node.facts, node.problems);
-      node.wait_for(AlertChannel::heartbeat, [](const auto& one) { return one.queued == 0; });
+      node.wait_for(AlertChannel::heartbeat, [](const auto& status) { return status.queued == 0; });
     }
     return node.service.channels().at(2).delivered;
   };

@@ -16,7 +16,7 @@ template <class Kind>
 std::vector<Kind> demands_of(const std::vector<StandbyAction>& demands) {
   std::vector<Kind> found;
   for (const StandbyAction& demand : demands)
-    if (const auto* one = std::get_if<Kind>(&demand)) found.push_back(*one);
+    if (const auto* wanted = std::get_if<Kind>(&demand)) found.push_back(*wanted);
   return found;
 }
 

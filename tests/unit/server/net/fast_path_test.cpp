@@ -97,82 +97,82 @@ TEST_CASE(
 }
 
 TEST_CASE("on the core thread, a read with too many deliveries leaves the rest to the core") {
-  Pair one;
-  one.loop.put_out(one.from, route_to(std::make_shared<RouteLease>(),
-                                      std::vector<ConnectionId>(1'000, ConnectionId::none)));
-  REQUIRE(one.loop.run_until([&] { return one.loop.count<Receiving>() == 2; }));
-  one.process_events();
+  Pair pair;
+  pair.loop.put_out(pair.from, route_to(std::make_shared<RouteLease>(),
+                                        std::vector<ConnectionId>(1'000, ConnectionId::none)));
+  REQUIRE(pair.loop.run_until([&] { return pair.loop.count<Receiving>() == 2; }));
+  pair.process_events();
   std::string bytes;
   for (int i = 0; i < 600; ++i) bytes += bytes_of(message("t", ""));
-  one.publisher->send(bytes);
-  REQUIRE(one.loop.run_until([&] { return one.to_core() > 0; }));
-  CHECK(one.to_core() == 100);
-  CHECK(one.loop.last<Forwarded>().count == 500);
+  pair.publisher->send(bytes);
+  REQUIRE(pair.loop.run_until([&] { return pair.to_core() > 0; }));
+  CHECK(pair.to_core() == 100);
+  CHECK(pair.loop.last<Forwarded>().count == 500);
 }
 
 TEST_CASE("messages on a route reach the receiver, and the core gets only their count") {
-  Pair one;
-  one.process_events();
+  Pair pair;
+  pair.process_events();
   const std::string three =
       bytes_of(message("t", "a")) + bytes_of(message("t", "")) + bytes_of(message("t", "bc"));
-  one.publisher->send(three);
-  REQUIRE(one.receives(three));
-  REQUIRE(one.loop.run_until([&] { return one.loop.count<Forwarded>() == 1; }));
-  CHECK(one.loop.last<Forwarded>().count == 3);
-  CHECK(one.loop.last<Forwarded>().bytes == 3);
-  CHECK(one.loop.last<Forwarded>().sample.empty());
-  CHECK(one.to_core() == 0);
+  pair.publisher->send(three);
+  REQUIRE(pair.receives(three));
+  REQUIRE(pair.loop.run_until([&] { return pair.loop.count<Forwarded>() == 1; }));
+  CHECK(pair.loop.last<Forwarded>().count == 3);
+  CHECK(pair.loop.last<Forwarded>().bytes == 3);
+  CHECK(pair.loop.last<Forwarded>().sample.empty());
+  CHECK(pair.to_core() == 0);
 }
 
 TEST_CASE("a route that is sampled reports the beginning and the size of its last payload") {
-  Pair one;
-  one.loop.put_out(
-      one.from,
+  Pair pair;
+  pair.loop.put_out(
+      pair.from,
       RouteRef(std::make_shared<FastRoute>(FastRoute{std::make_shared<RouteLease>(), "t", {}, 4})));
-  REQUIRE(one.loop.run_until([&] { return one.loop.count<Receiving>() == 2; }));
-  one.process_events();
-  one.publisher->send(bytes_of(message("t", "first")) + bytes_of(message("t", "second")));
-  REQUIRE(one.loop.run_until([&] { return one.loop.count<Forwarded>() == 1; }));
-  CHECK(one.loop.last<Forwarded>().sample == "seco");
-  CHECK(one.loop.last<Forwarded>().last_bytes == 6);
+  REQUIRE(pair.loop.run_until([&] { return pair.loop.count<Receiving>() == 2; }));
+  pair.process_events();
+  pair.publisher->send(bytes_of(message("t", "first")) + bytes_of(message("t", "second")));
+  REQUIRE(pair.loop.run_until([&] { return pair.loop.count<Forwarded>() == 1; }));
+  CHECK(pair.loop.last<Forwarded>().sample == "seco");
+  CHECK(pair.loop.last<Forwarded>().last_bytes == 6);
 }
 
 TEST_CASE("a message does not overtake a packet that is on its way to the core") {
-  Pair one;
-  one.process_events();
+  Pair pair;
+  pair.process_events();
   const std::string first = bytes_of(message("t", "1"));
-  one.publisher->send(first + bytes_of(message("other", "2")) + bytes_of(message("t", "3")));
-  REQUIRE(one.loop.run_until([&] { return one.to_core() == 2; }));
-  CHECK(std::holds_alternative<Forwarded>(one.loop.events[one.taken]));
-  CHECK(one.loop.hub.events_awaited() == one.loop.events.size());
+  pair.publisher->send(first + bytes_of(message("other", "2")) + bytes_of(message("t", "3")));
+  REQUIRE(pair.loop.run_until([&] { return pair.to_core() == 2; }));
+  CHECK(std::holds_alternative<Forwarded>(pair.loop.events[pair.taken]));
+  CHECK(pair.loop.hub.events_awaited() == pair.loop.events.size());
 
   const std::string fourth = bytes_of(message("t", "4"));
-  one.publisher->send(fourth);
-  one.loop.io.restart();
-  one.loop.io.poll();
-  CHECK(one.receives(first));
-  one.process_events();
-  CHECK(one.receives(first + fourth));
-  CHECK(one.to_core() == 2);
+  pair.publisher->send(fourth);
+  pair.loop.io.restart();
+  pair.loop.io.poll();
+  CHECK(pair.receives(first));
+  pair.process_events();
+  CHECK(pair.receives(first + fourth));
+  CHECK(pair.to_core() == 2);
 }
 
 TEST_CASE("after its lease is revoked, a route is not used") {
-  Pair one;
-  one.process_events();
-  one.lease->revoked = true;
-  one.publisher->send(bytes_of(message("t", "x")));
-  REQUIRE(one.loop.run_until([&] { return one.to_core() == 1; }));
-  CHECK(one.receives(""));
+  Pair pair;
+  pair.process_events();
+  pair.lease->revoked = true;
+  pair.publisher->send(bytes_of(message("t", "x")));
+  REQUIRE(pair.loop.run_until([&] { return pair.to_core() == 1; }));
+  CHECK(pair.receives(""));
 }
 
 TEST_CASE("the last messages of a publisher are reported before its end") {
-  Pair one;
-  one.process_events();
-  one.publisher->send(bytes_of(message("t", "x")));
-  one.publisher->close();
-  REQUIRE(one.loop.run_until([&] { return one.loop.count<Closed>() == 1; }));
-  CHECK(one.loop.count<Forwarded>() == 1);
-  CHECK(std::holds_alternative<Closed>(one.loop.events.back()));
+  Pair pair;
+  pair.process_events();
+  pair.publisher->send(bytes_of(message("t", "x")));
+  pair.publisher->close();
+  REQUIRE(pair.loop.run_until([&] { return pair.loop.count<Closed>() == 1; }));
+  CHECK(pair.loop.count<Forwarded>() == 1);
+  CHECK(std::holds_alternative<Closed>(pair.loop.events.back()));
 }
 
 TEST_CASE("only a plain message to a topic with a route is forwarded") {
@@ -182,7 +182,9 @@ TEST_CASE("only a plain message to a topic with a route is forwarded") {
   const auto forwards = [&](const std::string& frame) {
     return hub.path.forward(publisher, frame, frame.size() < 130 ? 2 : 3, mqtt::Version::v5);
   };
-  const auto v5_bytes = [](const mqtt::Packet& one) { return bytes_of(one, mqtt::Version::v5); };
+  const auto v5_bytes = [](const mqtt::Packet& packet) {
+    return bytes_of(packet, mqtt::Version::v5);
+  };
   CHECK(forwards(v5_bytes(message("t", std::string(kFastPayloadMax, 'x')))));
   CHECK_FALSE(forwards(v5_bytes(message("t", std::string(kFastPayloadMax + 1, 'x')))));
   CHECK_FALSE(forwards(v5_bytes(message("u", "x"))));
@@ -194,25 +196,25 @@ TEST_CASE("only a plain message to a topic with a route is forwarded") {
 }
 
 TEST_CASE("the hub builds a message of QoS 1 that has a route, and keeps the order of packets") {
-  Pair one;
+  Pair pair;
   const auto lease = std::make_shared<RouteLease>();
   lease->qos = mqtt::QoS::at_least_once;
-  one.loop.put_out(one.from, route_to(lease, {one.to}));
+  pair.loop.put_out(pair.from, route_to(lease, {pair.to}));
   mqtt::Publish repeated = message("t", "dup", 1, 4);
   repeated.dup = true;
-  const std::size_t first = one.loop.events.size();
-  one.publisher->send(bytes_of(message("u", "no route", 1, 1)) +
-                      bytes_of(message("t", "built", 1, 2)) +
-                      bytes_of(message("t", "QoS 2", 2, 3)) + bytes_of(repeated) +
-                      bytes_of(message("t", "QoS 0")) + std::string("\x32\x05\0\1t\0\0", 7));
-  REQUIRE(one.loop.run_until([&] { return one.loop.count<Malformed>() == 1; }));  // Packet id 0.
-  CHECK(one.to_core() == 4);
-  const auto& built = std::get<ReceivedOnRoute>(one.loop.events.at(first + 1));
+  const std::size_t first = pair.loop.events.size();
+  pair.publisher->send(bytes_of(message("u", "no route", 1, 1)) +
+                       bytes_of(message("t", "built", 1, 2)) +
+                       bytes_of(message("t", "QoS 2", 2, 3)) + bytes_of(repeated) +
+                       bytes_of(message("t", "QoS 0")) + std::string("\x32\x05\0\1t\0\0", 7));
+  REQUIRE(pair.loop.run_until([&] { return pair.loop.count<Malformed>() == 1; }));  // Packet id 0.
+  CHECK(pair.to_core() == 4);
+  const auto& built = std::get<ReceivedOnRoute>(pair.loop.events.at(first + 1));
   CHECK(built.packet_id == 2);
   CHECK(built.message->qos == mqtt::QoS::at_least_once);
   CHECK(built.message->topic == "t");
   CHECK(built.message->payload == "built");
-  CHECK(one.receives(""));
+  CHECK(pair.receives(""));
 }
 
 TEST_CASE("each hub delivers to its own receivers, and a slow hub holds back the publisher") {

@@ -164,8 +164,8 @@ TEST_CASE("a stream of large and small packets becomes events in order, and its 
   CHECK(std::holds_alternative<Closed>(loop.events.back()));
   std::vector<std::string> arrived;
   for (const Event& event : loop.events)
-    if (const auto* one = std::get_if<Received>(&event))
-      arrived.push_back(std::get<mqtt::Publish>(one->packet).payload);
+    if (const auto* received = std::get_if<Received>(&event))
+      arrived.push_back(std::get<mqtt::Publish>(received->packet).payload);
   CHECK((arrived == sent));
 }
 

@@ -62,7 +62,7 @@ class Loopback {
   template <class OneEvent>
   [[nodiscard]] const OneEvent& last() const {
     for (auto event = events.rbegin(); event != events.rend(); ++event) {
-      if (const auto* one = std::get_if<OneEvent>(&*event)) return *one;
+      if (const auto* wanted = std::get_if<OneEvent>(&*event)) return *wanted;
     }
     return std::get<OneEvent>(events.back());
   }

@@ -310,7 +310,7 @@ class ManagedModel {
     for (const ConfigVersion& version : log().versions()) {
       const ItemContent content = *log().content(*version.find("acl"));
       next = std::find_if(next, secret_.end(),
-                          [&](const Written& one) { return *one.content == *content; });
+                          [&](const Written& written) { return *written.content == *content; });
       if (next == secret_.end()) FAIL("version ", version.number, " goes back to ", *content);
     }
   }

@@ -15,8 +15,8 @@ namespace {
 
 std::string edited(const std::string& key, const std::vector<std::string>& values,
                    const Config& config = {}) {
-  const auto one = edit_setting(config, config, key, values);
-  return one ? *one->edits.front().content : "refused: " + one.error().text;
+  const auto outcome = edit_setting(config, config, key, values);
+  return outcome ? *outcome->edits.front().content : "refused: " + outcome.error().text;
 }
 
 }  // namespace

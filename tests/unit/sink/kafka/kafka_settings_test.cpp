@@ -63,10 +63,10 @@ TEST_CASE("each mistake in kafka.conf is named with its remedy") {
       {"out.delivery = once", "expected exactly_once or at_least_once"},
       {"site = a b", "f:1: site: 'a b'"},
       {"broker.client_id = kafka", "expected $sink/NAME"}};
-  for (const auto& one : cases) {
-    const std::string error = error_of(one.first);
+  for (const auto& test_case : cases) {
+    const std::string error = error_of(test_case.first);
     CAPTURE(error);
-    CHECK(error.find(one.second) != std::string::npos);
+    CHECK(error.find(test_case.second) != std::string::npos);
   }
 }
 

@@ -38,9 +38,9 @@ struct Fixture {
                    segment_bytes);
   }
   void archive_all(std::uint64_t segment_bytes = Archive::kSegmentBytes) {
-    Archive one = archive(segment_bytes);
-    while (one.advance()) continue;
-    CHECK(one.synced_lsn() == store.last_lsn());
+    Archive opened = archive(segment_bytes);
+    while (opened.advance()) continue;
+    CHECK(opened.synced_lsn() == store.last_lsn());
   }
   // The lsns behind `after`; what went wrong goes to `error`.
   std::vector<Lsn> read(const Position& after = {}) {

@@ -162,7 +162,7 @@ TEST_CASE("an unreadable block of summaries loses nothing, and is reported") {
   // RocksDB flushes the default column family first.
   const auto files = files_in(directory.path() + "/store");
   auto file =
-      *std::ranges::find_if(files, [](const auto& one) { return one.first.ends_with(".sst"); });
+      *std::ranges::find_if(files, [](const auto& entry) { return entry.first.ends_with(".sst"); });
   std::string bytes = file.second;
   bytes[bytes.size() / 2] ^= 1;
   std::ofstream(directory.path() + "/store/" + file.first, std::ios::binary) << bytes;

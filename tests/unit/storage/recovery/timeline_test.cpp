@@ -50,10 +50,11 @@ struct Timelines {
     if (!history) return {};
     Position at = backup.position;
     if (at == history->last) return at;
-    const auto read = read_history(history->segments, at, [&](const OpenedRecord& one, ByteView) {
-      at = one.position;
-      return at.lsn < history->last.lsn;
-    });
+    const auto read =
+        read_history(history->segments, at, [&](const OpenedRecord& record, ByteView) {
+          at = record.position;
+          return at.lsn < history->last.lsn;
+        });
     if (!read) error = read.error().text;
     return read ? at : Position{};
   }

@@ -21,7 +21,7 @@ TEST_CASE("a growing index finds each message at its first address, whatever the
       if (count % 2 == 0 && model.erase(sought) > 0) index.erase(sought);
     }
     CHECK(index.size() == model.size());
-    index.for_each([&model](const StoredMessage& one) { REQUIRE(model.erase(one.id) == 1); });
+    index.for_each([&model](const StoredMessage& stored) { REQUIRE(model.erase(stored.id) == 1); });
     CHECK(model.empty());
   }
 }

@@ -42,11 +42,11 @@ TEST_CASE("a delivery with a packet id is in flight, one without waits behind it
 TEST_CASE("expired deliveries are found in pages, and a queue without any is known at once") {
   Outgoing outgoing;
   const auto add = [&](std::int64_t expires_ms) {
-    DeliveryEntry one = delivery(outgoing, QoS::at_least_once);
-    Message message = *one.volatile_message;
+    DeliveryEntry entry = delivery(outgoing, QoS::at_least_once);
+    Message message = *entry.volatile_message;
     message.expires_at = Instant{expires_ms};
-    one.volatile_message = std::make_shared<const Message>(std::move(message));
-    outgoing.add(std::move(one));
+    entry.volatile_message = std::make_shared<const Message>(std::move(message));
+    outgoing.add(std::move(entry));
   };
   CHECK_FALSE(outgoing.may_hold_expired({1'000}));
   for (const std::int64_t expires_ms : {90, 10, 50, 20, 60}) add(expires_ms);

@@ -191,8 +191,8 @@ class LongQueues {
     while (outgoing.may_hold_expired(now_))
       for (const std::uint64_t sequence : state_.find_expired(id, now_, 128))
         apply(Discarded{id, sequence});
-    std::erase_if(model_[id], [this](const Expected& one) {
-      return one.queued.packet_id == 0 && one.message->expired_at(now_);
+    std::erase_if(model_[id], [this](const Expected& expected) {
+      return expected.queued.packet_id == 0 && expected.message->expired_at(now_);
     });
   }
 

@@ -39,9 +39,10 @@ TEST_CASE("messages of other sites are known until their block is forgotten") {
 TEST_CASE("the window comes back from its rows, and forgotten blocks leave none") {
   State state;
   const auto add = [&](std::uint64_t number, std::uint32_t forgotten) {
-    const SiteMessageAccepted one = taken(number, static_cast<std::int64_t>(number), forgotten);
-    CHECK(state.validation_error(one).empty());
-    state.apply(one);
+    const SiteMessageAccepted accepted =
+        taken(number, static_cast<std::int64_t>(number), forgotten);
+    CHECK(state.validation_error(accepted).empty());
+    state.apply(accepted);
   };
   for (std::uint64_t i = 1; i <= 2'500; ++i) add(i, 0);
   static_cast<void>(state.collect_changes({}));

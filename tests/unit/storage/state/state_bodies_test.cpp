@@ -59,14 +59,14 @@ State waiting(std::uint64_t count) {
 TEST_CASE("of the bodies that are in the tables the youngest leave first, as many as it takes") {
   State state = waiting(5);
   write_tables(state);
-  const std::uint64_t one = cost(state, 1);
-  CHECK(state.body_bytes() == 5 * one);
-  state.keep_bodies_within(5 * one);
+  const std::uint64_t body_cost = cost(state, 1);
+  CHECK(state.body_bytes() == 5 * body_cost);
+  state.keep_bodies_within(5 * body_cost);
   CHECK(bodies(state, 5) == "11111");
-  state.keep_bodies_within(5 * one - 1);
+  state.keep_bodies_within(5 * body_cost - 1);
   CHECK(bodies(state, 5) == "11110");
-  CHECK(state.body_bytes() == 4 * one);
-  state.keep_bodies_within(2 * one);
+  CHECK(state.body_bytes() == 4 * body_cost);
+  state.keep_bodies_within(2 * body_cost);
   CHECK(bodies(state, 5) == "11000");
   CHECK(state.check().empty());
 }

@@ -374,11 +374,11 @@ TEST_CASE("a State that was restored goes on like the one that was not") {
   for (const Mutation& mutation : later) again.apply(mutation);
   CHECK(again.digest() == books.state.digest());
   const Position at{{1, 1}, 9, 9};
-  const TableChanges one = books.state.collect_changes(at);
-  const TableChanges other = again.collect_changes(at);
-  CHECK(one.puts.size() == other.puts.size());
-  CHECK(one.deletes.size() == other.deletes.size());
-  CHECK(one.messages.size() == other.messages.size());
+  const TableChanges first = books.state.collect_changes(at);
+  const TableChanges second = again.collect_changes(at);
+  CHECK(first.puts.size() == second.puts.size());
+  CHECK(first.deletes.size() == second.deletes.size());
+  CHECK(first.messages.size() == second.messages.size());
 }
 
 TEST_CASE("the terms that a State has seen survive in the tables") {

@@ -202,10 +202,10 @@ TEST_CASE("the digest of a few sessions is of the bodies that wait for them") {
     state.apply(queued(kAnn, 1));
     return state;
   };
-  const State one = with_payload("one");
-  CHECK(one.digest(1, 2) == with_payload("one").digest(1, 2));
-  CHECK(one.digest(1, 2) != with_payload("two").digest(1, 2));
-  CHECK(one.digest(2, 3) == with_payload("two").digest(2, 3));
+  const State original = with_payload("one");
+  CHECK(original.digest(1, 2) == with_payload("one").digest(1, 2));
+  CHECK(original.digest(1, 2) != with_payload("two").digest(1, 2));
+  CHECK(original.digest(2, 3) == with_payload("two").digest(2, 3));
 }
 
 TEST_CASE("of a long queue the digest of a few sessions has both ends, and the count") {

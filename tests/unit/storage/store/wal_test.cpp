@@ -235,7 +235,7 @@ TEST_CASE("small groups do not change the size of the file, and a crash among th
   const std::string live = directory.path() + "/live";
   const std::string crashed = directory.path() + "/crashed";
   const std::string copy = directory.path() + "/copy";
-  for (const std::string& one : {live, copy}) fs::create_directory(one);
+  for (const std::string& folder : {live, copy}) fs::create_directory(folder);
   auto log = opened(live);
   write(*log, 1, 2);
   const fs::path file = files_of(live).back();

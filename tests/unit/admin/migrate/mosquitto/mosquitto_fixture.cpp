@@ -36,7 +36,7 @@ std::vector<std::string> deliveries_of(const MosquittoDb& db, std::string_view c
   for (const QueuedLine& line : all_of<QueuedLine>(db)) {
     if (line.client != client) continue;
     const auto message = std::ranges::find_if(
-        messages, [&](const MessageLine& one) { return one.message->id == line.message; });
+        messages, [&](const MessageLine& stored) { return stored.message->id == line.message; });
     std::string text = message == messages.end() ? "-" : message->message->topic;
     text += "@" + std::to_string(static_cast<int>(line.qos));
     if (line.packet_id != 0) text += (line.released ? " released " : " sent ");

@@ -32,8 +32,9 @@ Lines urls_of(const std::string& text) {
 
 std::string refusal_of(const std::string& options) {
   const MosquittoConf conf = translated("listener 8883 127.0.0.1\n" + options);
-  const auto note = std::ranges::find_if(conf.notes, [](const MosquittoNote& one) {
-    return one.text.starts_with("m.conf:1: listener: the listener on port 8883 is left out: ");
+  const auto note = std::ranges::find_if(conf.notes, [](const MosquittoNote& candidate) {
+    return candidate.text.starts_with(
+        "m.conf:1: listener: the listener on port 8883 is left out: ");
   });
   return note == conf.notes.end() ? "none" : note->text;
 }

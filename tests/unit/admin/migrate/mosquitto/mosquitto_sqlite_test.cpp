@@ -89,11 +89,11 @@ TEST_CASE("messages of 2.1 keep payload, properties, expiry and their time of pu
   const MosquittoDb sqlite = sqlite_sample();
   const MosquittoDb db = db_sample();
   for (const char* topic : {"sensors/binary", "sensors/empty", "state/rich", "sensors/expiring"}) {
-    const Message one = message_of(sqlite, topic);
-    const Message other = message_of(db, topic);
-    CHECK(one.payload == other.payload);
-    CHECK(one.forwarded == other.forwarded);
-    CHECK(one.expires_at.is_never() == other.expires_at.is_never());
+    const Message from_sqlite = message_of(sqlite, topic);
+    const Message from_db = message_of(db, topic);
+    CHECK(from_sqlite.payload == from_db.payload);
+    CHECK(from_sqlite.forwarded == from_db.forwarded);
+    CHECK(from_sqlite.expires_at.is_never() == from_db.expires_at.is_never());
   }
   CHECK(message_of(sqlite, "state/rich").forwarded.size() > 60);
   const Message expiring = message_of(sqlite, "sensors/expiring");

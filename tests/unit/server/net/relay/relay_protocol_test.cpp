@@ -74,9 +74,9 @@ TEST_CASE("the relay works in each step of a change of the secret") {
     const auto response = write_relay_response(RelayVerdict::accepted, proved->key, kGreetings);
     return read_relay_response(response, standby, kGreetings).has_value();
   };
-  for (const RelayKeys& one : {relay_keys_of({"old"}), both, relay_keys_of({"new"})}) {
-    CHECK(agree(one, both));
-    CHECK(agree(both, one));
+  for (const RelayKeys& keys : {relay_keys_of({"old"}), both, relay_keys_of({"new"})}) {
+    CHECK(agree(keys, both));
+    CHECK(agree(both, keys));
   }
   CHECK_FALSE(agree(relay_keys_of({"old"}), relay_keys_of({"new"})));
 }

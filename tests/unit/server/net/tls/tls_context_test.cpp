@@ -111,11 +111,11 @@ class Handshake {
     client_.reset(SSL_new(of_client));
     SSL_set_app_data(client_.get(), &shown_);
     if (session) SSL_set_session(client_.get(), session.get());
-    BIO* one = nullptr;
-    BIO* other = nullptr;
-    REQUIRE(BIO_new_bio_pair(&one, 0, &other, 0) == 1);
-    SSL_set_bio(server_.get(), one, one);
-    SSL_set_bio(client_.get(), other, other);
+    BIO* server_end = nullptr;
+    BIO* client_end = nullptr;
+    REQUIRE(BIO_new_bio_pair(&server_end, 0, &client_end, 0) == 1);
+    SSL_set_bio(server_.get(), server_end, server_end);
+    SSL_set_bio(client_.get(), client_end, client_end);
     SSL_set_accept_state(server_.get());
     SSL_set_connect_state(client_.get());
   }
