@@ -150,13 +150,19 @@ Result<void> Node::start(ExitTime exit_at) {
 bool Node::run() {
   data_.store->damage().set_listener(
       [log = log_](const std::string& text) { log->error("stored data are damaged: {}", text); });
-  runner_.loop(std::max(config_.failover.heartbeat_timeout / 5, kLongStepMin),
-               std::bind_front(&Node::note_long_step, this));
-  admin_->set_accepting(false);
-  server_->finish();
+  const auto on_stopped = [this] {
+    admin_->set_accepting(false);
+    server_->finish();
+    // First, because the next steps wait for the disk.
+    if (after_run_ == AfterRun::restart) supervisor_.restarting();
+    if (pair_) pair_->stop();
+  };
+  const Milliseconds harmless = config_.failover.heartbeat_timeout / 5;
+  runner_.loop({.long_step = std::max(harmless, kLongStepMin),
+                .on_long_step = std::bind_front(&Node::note_long_step, this),
+                .blocked_max = std::min(harmless, kLongStepMin),
+                .on_stopped = on_stopped});
   const bool restarts = after_run_ == AfterRun::restart;
-  if (restarts) supervisor_.restarting();  // First, because the next steps wait for the disk.
-  if (pair_) pair_->stop();
   runner_.finish();
   if (archiver_) archiver_->stop();
   if (restarts && runner_.leads() && feed_->switchover().phase() == Switchover::Phase::accepted) {

@@ -4,6 +4,8 @@
 #include "base/os/thread_name.hpp"
 #include "config/config.hpp"
 #include "config/sync_policy.hpp"
+#include "server/core/spare_thread.hpp"
+#include "server/core/time_slice.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -14,6 +16,12 @@ namespace {
 
 constexpr Milliseconds kPairInterval = 100ms;
 constexpr Milliseconds kUnawaitedInterval = 1s;  // With store.sync = commit.
+// More bytes go to the writer thread, so that the core can prepare the next batch meanwhile.
+constexpr std::uint64_t kDirectBytesMax = 512U << 10U;
+// Writes that take longer than a time slice may have a twentieth of the core's time, and 10 ms at
+// once, because the scheduler alone can delay a write by that much. This is a token bucket.
+constexpr int kSlowWriteFactor = 20;
+constexpr Milliseconds kSlowWriteCredit = kSlowWriteFactor * 10ms;
 
 std::optional<Milliseconds> sync_interval_of(const Config& config) {
   if (has_remote_node(config)) return kPairInterval;
@@ -35,7 +43,7 @@ Committer::Committer(Store& store, const Config& config, Callbacks callbacks)
       timings_(callbacks_.timings != nullptr ? *callbacks_.timings : unreported_),
       appended_(store.last_lsn()),
       flushed_(appended_),
-      work_(SIZE_MAX, [this] { wake_.release(); }),
+      records_(kUnbounded, [this] { has_new_records_ = true; }),
       writer_([this] {
         name_thread("log-writer");
         run();
@@ -54,14 +62,35 @@ Committer::~Committer() {
 void Committer::append(Record&& record, bool flush) {
   backlog_bytes_ += record.bytes.size();
   flushes_ = flush;
-  work_.put(std::move(record));
+  records_.put(std::move(record));
+  if (flush || backlog_bytes_ > kDirectBytesMax) wake_writer();
+}
+
+void Committer::wake_writer() {
+  if (std::exchange(has_new_records_, false)) wake_.release();
+}
+
+void Committer::write_directly(SpareThread& spare) {
+  std::unique_lock writing(writing_, std::try_to_lock);
+  if (!writing) return wake_writer();
+  if (flushes_ || store_.append_syncs() || std::chrono::steady_clock::now() < slow_until_) {
+    writing.unlock();
+    return wake_writer();
+  }
+  has_new_records_ = false;
+  records_.drain(pending_);
+  spare.cover([this, &writing] {
+    write_pending(false);
+    writing.unlock();  // The spare thread may be waiting in stop().
+  });
 }
 
 void Committer::write_tables(TableChanges&& changes) {
   tables_.post([this, round = std::move(changes)] {
     const DiskOperation::Scope watched(timings_.table_write);
     store_.write_tables(round);
-    work_.put(Trim{});
+    trims_ = true;
+    wake_.release();
     callbacks_.tables_written();
   });
 }
@@ -82,7 +111,9 @@ void Committer::set_flush(bool each_batch) {
 void Committer::stop() {
   if (!writer_.joinable()) return;
   tables_.finish();
-  work_.put(Stop{});
+  stops_ = true;
+  has_new_records_ = false;
+  wake_.release();
   writer_.join();
   {
     const std::scoped_lock lock(mutex_);
@@ -135,35 +166,35 @@ void Committer::sync(DiskOperation& operation) {
 // ---------------------------------------------------------------- the writer thread
 
 void Committer::run() {
-  while (!stopping_) {
+  for (bool stops = false; !stops;) {
     wake_.acquire();
-    drain();
+    const std::scoped_lock writing(writing_);
+    stops = stops_;  // Read first, so that no earlier record is left behind.
+    records_.drain(pending_);
+    const bool flushes = flushes_;
+    write_pending(flushes);
+    if (flushes) sync(timings_.log_write);
+    if (trims_.exchange(false)) trim();
   }
   store_.sync();
 }
 
-void Committer::drain() {
-  work_.drain(drained_);
-  std::uint64_t bytes = 0;
-  bool trims = false;
-  for (Work& work : drained_) {
-    if (auto* record = std::get_if<Record>(&work)) {
-      bytes += record->bytes.size();
-      pending_.push_back(std::move(*record));
-    }
-    trims = trims || std::holds_alternative<Trim>(work);
-    stopping_ = stopping_ || std::holds_alternative<Stop>(work);
-  }
-  if (!pending_.empty()) {
+// The core thread may call this too.
+void Committer::write_pending(bool sync_follows) {
+  if (pending_.empty()) return;
+  const bool syncs = store_.append_syncs();
+  const auto began = std::chrono::steady_clock::now();
+  {
     const DiskOperation::Scope watched(timings_.log_write);
     store_.append(pending_);
   }
-  backlog_bytes_ -= bytes;  // Before the progress report, which makes the core check it.
-  const bool flushes = flushes_;
-  if (!pending_.empty()) note_written(flushes);
+  const auto took = std::chrono::steady_clock::now() - began;
+  if (took > TimeSlice::kLength && !syncs)
+    slow_until_ = std::max(slow_until_, began - kSlowWriteCredit) + kSlowWriteFactor * took;
+  // Before the progress report, which makes the core check the backlog.
+  for (const Record& record : pending_) backlog_bytes_ -= record.bytes.size();
+  note_written(sync_follows);
   pending_.clear();
-  if (flushes) sync(timings_.log_write);
-  if (trims) trim();
 }
 
 // If a sync follows at once, its report covers the write too.

@@ -1,8 +1,10 @@
-// Committer: the only thread that writes the write-ahead log. It writes all pending records in
-// order, syncs once for all of them (group commit), and reports its progress, after which the core
-// releases the waiting outputs. A sync that nothing waits for runs on a second thread, so that it
-// delays no write. The tables have a third. Owned by Runner or LogReceiver. The core thread calls
-// the methods; the callbacks run on the Committer's threads.
+// Committer: the only writer of the write-ahead log. Its writer thread writes all pending records
+// in order, syncs once for all of them (group commit), and reports its progress, after which the
+// core releases the waiting outputs. A sync that nothing waits for runs on a second thread, so that
+// it delays no write. The tables have a third. Waking the writer thread costs more than a small
+// write without a sync, so the core thread may make such a write itself.
+// Owned by Runner or LogReceiver. The core thread calls the methods; the callbacks run on any
+// thread.
 #pragma once
 
 #include "base/mailbox.hpp"
@@ -25,12 +27,12 @@
 #include <optional>
 #include <thread>
 #include <utility>
-#include <variant>
 #include <vector>
 
 namespace tandemq {
 
 struct Config;
+class SpareThread;
 
 class Committer {
  public:
@@ -55,8 +57,16 @@ class Committer {
   Committer& operator=(const Committer&) = delete;
 
   // Queues the record for writing to the log. `flush` sets whether each batch is synced at once
-  // from now on, as set_flush() does.
+  // from now on, as set_flush() does. A record that needs no sync may wait for wake_writer() or
+  // write_directly().
   void append(Record&& record, bool flush);
+  // Returns whether records wait for one of the next two methods.
+  [[nodiscard]] bool has_new_records() const { return has_new_records_; }
+  // Lets the writer thread write the new records.
+  void wake_writer();
+  // Writes the new records on this thread, or calls wake_writer() if the write is likely to be
+  // slow. If the write hangs, `spare` runs the core meanwhile, and may even destroy this object.
+  void write_directly(SpareThread& spare);
   // Queues changes for writing to the tables. The log must be committed up to their position.
   void write_tables(TableChanges&& changes);
   // Sets whether each batch is synced at once, because something waits for the disk. Otherwise a
@@ -72,12 +82,8 @@ class Committer {
   [[nodiscard]] std::uint64_t backlog_bytes() const { return backlog_bytes_.load(); }
 
  private:
-  struct Trim {};
-  struct Stop {};
-  using Work = std::variant<Record, Trim, Stop>;
-
   void run();
-  void drain();
+  void write_pending(bool sync_follows);
   void note_written(bool sync_follows);
   void trim();
   void run_syncer();
@@ -92,11 +98,13 @@ class Committer {
   CommitTimings& timings_;
   std::atomic<std::uint64_t> backlog_bytes_{0};
   std::atomic<bool> flushes_{false};
+  std::atomic<bool> trims_{false};  // The writer thread is asked to trim the log.
+  std::atomic<bool> stops_{false};
+  bool has_new_records_ = false;  // Only the core thread uses it.
 
-  // Only the writer thread uses these.
-  std::vector<Work> drained_;  // Kept for its capacity.
+  std::mutex writing_;  // Held by the thread that changes the log; guards the next two.
   std::vector<Record> pending_;
-  bool stopping_ = false;
+  std::chrono::steady_clock::time_point slow_until_;  // The core thread does not write before it.
 
   std::mutex mutex_;  // Guards this group, and keeps the calls of `progress` in order.
   Lsn appended_;
@@ -109,7 +117,7 @@ class Committer {
 
   // A plain semaphore wakes the writer faster than an Asio event loop would.
   Semaphore wake_;
-  Mailbox<Work> work_;
+  Mailbox<Record> records_;
   WorkerThread tables_;  // Writes the store's tables, so that no commit waits for them.
   std::thread writer_;
   std::thread syncer_;

@@ -77,6 +77,7 @@ void Runner::lead(const Config& config, Role role) {
           [this] { post([](Primary& p, Instant) { p.tables_written(); }); }, role_->archived,
           [this] { return std::min(followed_.load(), site_followed_.load()); },
           [this] { return std::max(allowance_.load(), site_allowance_.load()); }, &timings_});
+  active_committer_ = &*committer_;
   body_reader_.emplace(role_->store, [this](const BodiesRead& read) {
     post([this, read](Primary& p, Instant now) {
       report_absent(read.absent, p.broker().state(), role_->store.damage());
@@ -129,33 +130,59 @@ void Runner::run(const Closure& closure) {
   finish_batch(now);
 }
 
-void Runner::loop(Milliseconds long_step, LongStep on_long_step) {
-  long_step_ = long_step;
-  on_long_step_ = std::move(on_long_step);
-  for (step_timer_.emplace(timings_.long_step_ns); !io_.stopped(); end_step()) {
-    if (pause_.count() > 0) {
-      serve_others();
-    } else if (!has_work()) {
-      wait_for_work();
-    } else if (role_ && !retired_) {
-      run_slice();
-    } else {
-      reject_pending();
-    }
+void Runner::loop(LoopOptions options) {
+  options_ = std::move(options);
+  const auto time_this_thread = [this] { step_timer_.emplace(timings_.long_step_ns); };
+  spare_.emplace(options_.blocked_max,
+                 SpareThread::Loop{[this] { return run_step(); },
+                                   [this] { asio::post(io_, [] {}); }, time_this_thread});
+  time_this_thread();
+  while (run_step()) continue;
+  spare_.reset();
+}
+
+// Returns false once the io_context has stopped.
+bool Runner::run_step() {
+  if (io_.stopped()) {
+    stop_polling();
+    if (const auto on_stopped = std::exchange(options_.on_stopped, nullptr)) on_stopped();
+    return false;
   }
-  stop_polling();
+  if (active_committer_ != nullptr && active_committer_->has_new_records()) {
+    write_log();
+  } else if (pause_.count() > 0) {
+    serve_others();
+  } else if (!has_work()) {
+    wait_for_work();
+  } else if (role_ && !retired_) {
+    run_slice();
+  } else {
+    reject_pending();
+  }
+  end_step();
+  return true;
+}
+
+// A busy core leaves the write to the writer thread, which can use another processor.
+void Runner::write_log() {
+  if (pause_.count() > 0 || has_work() || spare_->has_loop()) {
+    active_committer_->wake_writer();
+  } else {
+    active_committer_->write_directly(*spare_);
+  }
 }
 
 void Runner::end_step() {
   const auto took = std::chrono::floor<Milliseconds>(step_timer_->end_step());
-  if (took >= long_step_)
-    on_long_step_(took, blamed_.empty() ? "network or replication traffic" : blamed_);
+  if (took >= options_.long_step)
+    options_.on_long_step(took, blamed_.empty() ? "network or replication traffic" : blamed_);
   blamed_.clear();
 }
 
 // Remembers the operation that began at `began`, if it is the first to take half of a long step.
 void Runner::blame(std::string_view operation, Instant began) {
-  if (!slice_.is_over() || !blamed_.empty() || clock_.now() - began < long_step_ / 2) return;
+  if (!slice_.is_over() || !blamed_.empty() || clock_.now() - began < options_.long_step / 2)
+    return;
   blamed_ = operation;
   const std::string_view topic =
       role_->primary.broker().context().telemetry.history.last_topic(began);
@@ -179,7 +206,10 @@ bool Runner::has_work() const {
 void Runner::serve_others() {
   stop_polling();
   const auto until = std::chrono::steady_clock::now() + pause_;
-  while (io_.poll_one() > 0 && std::chrono::steady_clock::now() < until) end_step();
+  while (io_.poll_one() > 0 && std::chrono::steady_clock::now() < until) {
+    committer_->wake_writer();
+    end_step();
+  }
   pause_ = {};
 }
 

@@ -8,6 +8,8 @@
 //
 // It works in time slices, between which the io_context's other handlers run: heartbeats, the link
 // to the peer, the witness. So no backlog makes this node look dead, but a step that hangs does.
+// Between two steps it also makes small writes to the log. While such a write hangs, a SpareThread
+// is the core thread.
 // Owned by Node; core thread, unless a method says otherwise.
 #pragma once
 
@@ -20,6 +22,7 @@
 #include "server/core/connection_log.hpp"
 #include "server/core/log_progress.hpp"
 #include "server/core/primary.hpp"
+#include "server/core/spare_thread.hpp"
 #include "server/core/step_timer.hpp"
 #include "server/core/time_slice.hpp"
 #include "storage/store/store.hpp"
@@ -38,10 +41,18 @@
 
 namespace tandemq {
 
+struct LoopOptions {
+  // Reports each step that takes at least `long_step` of CPU time.
+  Milliseconds long_step = Milliseconds::max();
+  std::function<void(Milliseconds took, const std::string& operation)> on_long_step{};
+  Milliseconds blocked_max = 100ms;  // The longest time for which a hung write stops the loop.
+  // Called once the io_context has stopped. Runner::loop() itself returns only after a hung write.
+  std::function<void()> on_stopped{};
+};
+
 class Runner {
  public:
   using Closure = std::function<void(Primary&, Instant)>;
-  using LongStep = std::function<void(Milliseconds took, const std::string& operation)>;
 
   // An owner of connections: a hub, or administration. Called on the core thread.
   struct Sink {
@@ -63,9 +74,11 @@ class Runner {
   };
 
   Runner(asio::io_context& io, const Clock& clock, ConnectionLog& log);
-  // Runs the io_context and the time slices, until the io_context is stopped. Reports each step
-  // that takes at least `long_step` of CPU time.
-  void loop(Milliseconds long_step = Milliseconds::max(), LongStep on_long_step = {});
+  // Runs the io_context and the time slices, until the io_context is stopped.
+  void loop(LoopOptions options = {});
+  // Sets the Committer whose new records loop() writes or passes on after each step; null for none.
+  // lead() sets the primary's.
+  void set_committer(Committer* committer) { active_committer_ = committer; }
   // See StepTimer::begin_step(). For handlers of the io_context that run for each message.
   void begin_step() {
     if (step_timer_) step_timer_->begin_step();
@@ -141,6 +154,8 @@ class Runner {
   };
 
   [[nodiscard]] bool has_work() const;
+  bool run_step();
+  void write_log();
   void run_slice();
   void end_step();
   void blame(std::string_view operation, Instant began);
@@ -181,8 +196,8 @@ class Runner {
   bool is_coalescing_ = false;  // The input of all sinks is being read into one batch.
   TimeSlice slice_;
   std::optional<StepTimer> step_timer_;  // Set by loop().
-  Milliseconds long_step_ = Milliseconds::max();
-  LongStep on_long_step_;
+  LoopOptions options_;
+  Committer* active_committer_ = nullptr;
   std::string blamed_;  // The slow operation of this step, if any.
   // The time that other handlers may take before the next slice. Zero: the core is not busy.
   std::chrono::steady_clock::duration pause_{};
@@ -198,6 +213,7 @@ class Runner {
   // Declared last, because their threads use the members above.
   std::optional<Committer> committer_;
   std::optional<BodyReader> body_reader_;
+  std::optional<SpareThread> spare_;  // Set while loop() runs.
 };
 
 }  // namespace tandemq

@@ -10,6 +10,8 @@
 #include <ctime>
 #include <utility>
 
+#include <pthread.h>
+
 namespace tandemq {
 
 class StepTimer {
@@ -41,6 +43,11 @@ class StepTimer {
     timespec used{};
     ::clock_gettime(thread, &used);
     return Seconds(used.tv_sec) + Nanoseconds(used.tv_nsec);
+  }
+  // Returns the CPU time that `thread` has used, or zero if it has ended.
+  static Nanoseconds cpu_time_of(pthread_t thread) {
+    clockid_t clock{};
+    return ::pthread_getcpuclockid(thread, &clock) == 0 ? cpu_time(clock) : Nanoseconds();
   }
 
  private:

@@ -67,7 +67,8 @@ Result<void> MqttServer::start() {
 }
 
 HubPlacement::Sample MqttServer::sample_load() const {
-  HubPlacement::Sample sample{std::chrono::steady_clock::now(), StepTimer::cpu_time(), {}};
+  HubPlacement::Sample sample{
+      std::chrono::steady_clock::now(), StepTimer::cpu_time_of(core_thread_), {}};
   for (const auto& thread : net_threads_) sample.net_cpu += thread->cpu_time();
   return sample;
 }

@@ -106,6 +106,7 @@ class MqttServer {
   std::unique_ptr<Acceptor> acceptor_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   Bridges bridges_;
+  const pthread_t core_thread_ = ::pthread_self();  // Not its SpareThread, which has another clock.
   asio::steady_timer placement_timer_{parts_.io};
   bool serves_ = false;
 };

@@ -3,10 +3,7 @@
 #include "server/core/step_timer.hpp"
 
 #include <cstdint>
-#include <ctime>
 #include <utility>
-
-#include <pthread.h>
 
 namespace tandemq {
 namespace {
@@ -55,9 +52,7 @@ void NetThread::set_limits(const ListenerLimits& limits) {
 }
 
 Nanoseconds NetThread::cpu_time() {
-  clockid_t clock{};
-  if (::pthread_getcpuclockid(worker_.native_handle(), &clock) != 0) return {};
-  return StepTimer::cpu_time(clock);
+  return StepTimer::cpu_time_of(worker_.native_handle());
 }
 
 void NetThread::drain() {

@@ -60,6 +60,7 @@ LogReceiver::LogReceiver(const NodeParts& node, failover::PairController& contro
                   },
                   [this] { post([this] { standby_.tables_written(); }); },
                   pair.callbacks().archived, nullptr, nullptr, &node.runner.timings()}) {
+  node.runner.set_committer(&committer_);
   if (file_.state().role != NodeState::Role::primary) return;
   if (const auto noted = note_paired_end(config_.data_dir, *data_.store, data_.position); !noted)
     log_->warn("replication: {}", noted.error().text);
@@ -478,6 +479,7 @@ void LogReceiver::stop() {
   if (saver_.is_started()) saver_.stop();
   if (std::exchange(stopped_, true)) return;
   drop_link("this node stops replicating");
+  node_.runner.set_committer(nullptr);
   committer_.stop();
 }
 

@@ -71,6 +71,7 @@ class RocksStore final : public Store {
   ~RocksStore() override;
 
   void append(std::span<const Record> records) override { wal_->append(records); }
+  [[nodiscard]] bool append_syncs() const override { return wal_->append_syncs(); }
   void sync() override { wal_->sync(); }
   Result<void> read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const override;
   void trim(Lsn before) override;

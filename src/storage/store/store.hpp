@@ -8,8 +8,8 @@
 // the log is replayed from there. A failed write does not return an Error. It ends the process,
 // because the disk can no longer be trusted, and the peer takes over.
 //
-// RocksStore and the tests' MemoryStore implement it, and share one contract test. One thread
-// writes the log and one writes the tables. Other threads may read concurrently.
+// RocksStore and the tests' MemoryStore implement it, and share one contract test. One thread at a
+// time writes the log, and one writes the tables. Other threads may read concurrently.
 #pragma once
 
 #include "base/result.hpp"
@@ -49,6 +49,8 @@ class Store {
   // Appends records with consecutive lsns in one write. The very first record may have any lsn
   // (after a restore).
   virtual void append(std::span<const Record> records) = 0;
+  // Returns whether the next append() will wait for the disk, because it begins a new file.
+  [[nodiscard]] virtual bool append_syncs() const { return false; }
   // Syncs all appended records to disk, and blocks until that is done.
   virtual void sync() = 0;
   // Syncs the log and flushes the tables, so that tables_flushed_lsn() is their current position.

@@ -8,8 +8,8 @@
 // again to a table file. Here a commit is one pwritev() and at most one fdatasync(). The price is
 // that recovery from torn writes is our own code. docs/concepts/durability.md lists the drawbacks.
 //
-// Owned by RocksStore. One thread calls append(), trim() and cut(). Any thread may call sync(),
-// read(), copy_to() and check_files(). A failed write ends the process.
+// Owned by RocksStore. One thread at a time calls append(), append_syncs(), trim() and cut(). Any
+// thread may call sync(), read(), copy_to() and check_files(). A failed write ends the process.
 #pragma once
 
 #include "base/os/descriptor.hpp"
@@ -64,6 +64,10 @@ class Wal {
 
   // Appends records with consecutive LSNs in one write, without a sync.
   void append(std::span<const Record> records);
+  // Returns whether the next append() will begin a segment, which takes several syncs.
+  [[nodiscard]] bool append_syncs() const {
+    return !newest_ || last_lsn() == 0 || segments_.back().size >= options_.segment_bytes;
+  }
   // Syncs all appended records to disk, and blocks until that is done.
   void sync();
   // Calls `visit` with each record from `from` on, until it returns false. Fails if a record has

@@ -1,9 +1,13 @@
 """A disk that hangs, by fsfreeze: rows 54 and 21 of docs/reference/failures.md. tests/bench/stalled_disk.py
 measures the times."""
 
+import pathlib
+import signal
+
 import pytest
 
 from support import wire
+from support.daemon import STOP_TIMEOUT_S
 from support.flow import Flow, Queue
 from support.monitoring import ANY_PORT, ask_health, metrics, value
 from support.wait import wait_until
@@ -29,6 +33,11 @@ def expect_report(node):
 def await_progress(pair, flow):
     before = flow.acknowledged + flow.window
     pair.until(lambda: flow.acknowledged > before, "acknowledgements")
+
+
+def hangs_in_main_thread(node):
+    main = pathlib.Path(f"/proc/{node.process.pid}/task/{node.process.pid}")
+    return (main / "stat").read_text().rpartition(") ")[2].startswith("D")
 
 
 @pytest.mark.parametrize("killed", [False, True], ids=["thawed", "killed"])
@@ -116,3 +125,30 @@ def test_a_single_node_reports_the_stall_and_continues_afterwards(on_disks, daem
             expect_report(broker)
         client.expect(wire.PUBACK, packet_id=1)
     wait_until(lambda: ask_health(broker, "primary")[0] == 200, "the end of the stall", broker.text)
+
+
+@pytest.mark.parametrize("role", ["primary", "standby"])
+def test_a_node_whose_core_thread_hangs_in_a_write_answers_commands_and_signals(on_disks, pair, role):
+    cluster = on_disks(pair())
+    node = getattr(cluster, role)
+    queue = Queue(cluster)
+    with Flow(cluster, rate=100) as flow:
+        await_progress(cluster, flow)
+        # After a write that the machine has delayed, another thread writes for a while.
+        for _ in range(5):
+            with node.disk.frozen():
+                cluster.until(lambda: stalled_ms(node) or hangs_in_main_thread(node), "the stall")
+                if not hangs_in_main_thread(node):
+                    continue
+                assert all(each.status()["peer"]["connected"] for each in cluster.nodes)
+                node.process.send_signal(signal.SIGTERM)
+                node.await_text("SIGTERM: stopping")
+                assert hangs_in_main_thread(node)
+                break
+        else:
+            pytest.fail("the core thread has not written to the log")
+        assert node.process.wait(STOP_TIMEOUT_S) == 0
+        node.launch()
+        cluster.await_sync()
+    cluster.await_equal()
+    queue.expect_all(cluster, flow)

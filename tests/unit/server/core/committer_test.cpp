@@ -1,13 +1,16 @@
 #include "server/core/committer.hpp"
 
 #include "config/config.hpp"
+#include "server/core/spare_thread.hpp"
 #include "tests/unit/storage/store/memory_store.hpp"
 
 #include <atomic>
 #include <condition_variable>
 #include <future>
 #include <mutex>
+#include <random>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -72,6 +75,11 @@ class Told {
   int tables_ = 0;
 };
 
+// Stands in for a core whose loop has nothing to do.
+SpareThread idle_spare() {
+  return {100ms, {[] { return false; }, [] {}, [] {}}};
+}
+
 }  // namespace
 
 TEST_CASE("a record is told to be flushed when it is on the disk, not before") {
@@ -125,6 +133,7 @@ TEST_CASE("with store.sync = interval the log is forced to the disk a little lat
   config.store.sync = "interval:1";
   Committer committer(store, config, told.callbacks());
   committer.append(record_of(1), false);
+  committer.wake_writer();
   told.await_written(1);
   told.await(1);
   CHECK(store.unsynced() == 0);
@@ -138,6 +147,7 @@ TEST_CASE("with store.sync = commit a record that nothing waits for is synced la
   Committer committer(store, Config{}, told.callbacks());
   const auto began = std::chrono::steady_clock::now();
   committer.append(record_of(1), false);
+  committer.wake_writer();
   told.await(1);
   CHECK(std::chrono::steady_clock::now() - began >= 1s);
   CHECK(store.unsynced() == 0);
@@ -161,13 +171,91 @@ TEST_CASE("records are written while the periodic sync hangs, and that sync does
   config.store.sync = "interval:1";
   Committer committer(store, config, std::move(callbacks));
   committer.append(record_of(1), false);
+  committer.wake_writer();
   began.get_future().wait();
   committer.append(record_of(2), false);
+  committer.wake_writer();
   told.await_written(2);
   CHECK(timings.log_sync.running() != 0);  // The DiskGuard sees it.
   may_end.set_value();
   told.await(2);
   CHECK(syncs == 2);
+}
+
+TEST_CASE("the core thread makes only small writes that need no sync") {
+  MemoryStore store;
+  std::thread::id writer;
+  store.before_append = [&] { writer = std::this_thread::get_id(); };
+  Told told(store);
+  SpareThread spare = idle_spare();
+  Committer committer(store, Config{}, told.callbacks());
+  bool is_direct = false;
+  SUBCASE("a small record") {
+    committer.append(record_of(1), false);
+    is_direct = true;
+  }
+  SUBCASE("a large record") {
+    committer.append(record_of(1, 1U << 20U), false);
+  }
+  SUBCASE("a record that needs a sync") {
+    committer.append(record_of(1), true);
+  }
+  SUBCASE("a sync is requested before the write") {
+    committer.append(record_of(1), false);
+    committer.set_flush(true);
+  }
+  if (committer.has_new_records()) committer.write_directly(spare);
+  told.await(1);  // A direct write is synced later too.
+  CHECK((writer == std::this_thread::get_id()) == is_direct);
+}
+
+TEST_CASE("after a slow write, the core thread leaves the next one to the writer thread") {
+  MemoryStore store;
+  std::vector<std::thread::id> writers;
+  store.before_append = [&] {
+    writers.push_back(std::this_thread::get_id());
+    const auto slow_until = std::chrono::steady_clock::now() + 300ms;
+    while (writers.size() == 1 && std::chrono::steady_clock::now() < slow_until) continue;
+  };
+  Told told(store);
+  SpareThread spare = idle_spare();
+  Committer committer(store, Config{}, told.callbacks());
+  for (Lsn lsn = 1; lsn <= 2; ++lsn) {
+    committer.append(record_of(lsn), false);
+    committer.write_directly(spare);
+    told.await_written(lsn);
+  }
+  CHECK(writers.at(0) == std::this_thread::get_id());
+  CHECK(writers.at(1) != std::this_thread::get_id());
+}
+
+TEST_CASE("each record is written in order and synced on request, whichever thread writes it") {
+  for (std::uint32_t seed = 0; seed < 20; ++seed) {
+    CAPTURE(seed);
+    std::mt19937 random(seed);
+    MemoryStore store;  // It ends the process if the log would have a gap.
+    Told told(store);
+    Config config;
+    config.store.sync = "never";  // So only a request makes a sync happen.
+    SpareThread spare = idle_spare();
+    Committer committer(store, config, told.callbacks());
+    for (Lsn lsn = 1; lsn <= 200; ++lsn) {
+      const bool flush = random() % 8 == 0;
+      committer.append(record_of(lsn), flush);
+      if (random() % 16 == 0) committer.write_tables({});
+      if (random() % 3 == 0 && !flush) continue;
+      if (committer.has_new_records() && random() % 4 != 0) committer.write_directly(spare);
+      committer.wake_writer();
+      const bool flushes_later = random() % 8 == 0;
+      if (flushes_later) committer.set_flush(true);
+      if (flush || flushes_later) told.await(lsn);
+      if (random() % 2 == 0) told.await_written(lsn);
+    }
+    committer.stop();
+    CHECK(store.last_lsn() == 200);
+    CHECK(committer.backlog_bytes() == 0);
+    CHECK_FALSE(told.fell);
+  }
 }
 
 TEST_CASE("set_flush() outdoes store.sync, and what waited is forced to the disk then") {
@@ -181,6 +269,7 @@ TEST_CASE("set_flush() outdoes store.sync, and what waited is forced to the disk
   }
   Committer committer(store, config, told.callbacks());
   committer.append(record_of(1), false);
+  committer.wake_writer();
   told.await_written(1);
   if (config.replication.peer.empty()) CHECK(store.unsynced() > 0);
   committer.set_flush(true);
@@ -189,6 +278,7 @@ TEST_CASE("set_flush() outdoes store.sync, and what waited is forced to the disk
   told.await(2);
   committer.set_flush(false);
   committer.append(record_of(3), false);
+  committer.wake_writer();
   told.await_written(3);
   if (config.replication.peer.empty()) {
     CHECK(store.unsynced() > 0);

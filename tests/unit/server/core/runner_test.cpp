@@ -3,8 +3,10 @@
 #include "config/config.hpp"
 #include "tests/unit/storage/store/memory_store.hpp"
 
+#include <future>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -165,10 +167,71 @@ TEST_CASE("a long step is reported with its operation, and a long wait is no ste
   asio::steady_timer limit(core.io, 30s);
   limit.async_wait([&core](const asio::error_code&) { core.io.stop(); });
   std::string blamed;
-  core.runner.loop(50ms, [&](Milliseconds took, const std::string& operation) {
+  const auto on_long_step = [&](Milliseconds took, const std::string& operation) {
     CHECK(took >= 60ms);
     blamed = operation;
     core.io.stop();
-  });
+  };
+  core.runner.loop({.long_step = 50ms, .on_long_step = on_long_step});
   CHECK(blamed == "a command or a periodic check");
+}
+
+TEST_CASE("the core continues while its own write to the log hangs") {
+  asio::io_context io{1};
+  const auto guard = asio::make_work_guard(io);
+  const Clock clock;
+  ConnectionLog log{std::make_shared<Logger>()};
+  Runner runner{io, clock, log};
+  MemoryStore store;
+  std::promise<void> disk_responds;
+  std::thread::id writer;
+  store.before_append = [&, responds = disk_responds.get_future().share()] {
+    if (store.last_lsn() == 0) writer = std::this_thread::get_id();
+    responds.wait();
+  };
+  auto committer =
+      std::make_unique<Committer>(store, Config{}, Committer::Callbacks{[](Lsn, Lsn) {}, [] {}});
+  runner.set_committer(committer.get());
+  const auto append = [&](Lsn lsn) { committer->append({{{}, lsn, 0}, "record"}, false); };
+  append(1);
+  LoopOptions options{.blocked_max = 2ms};
+  int stops = 0;
+  options.on_stopped = [&] { ++stops; };
+
+  // Each of these handlers runs during the write, because the loop writes first.
+  std::function<void()> stop_after_return;
+  SUBCASE("the loop returns to its own thread") {
+    stop_after_return = [&, own = std::this_thread::get_id()] {
+      std::this_thread::get_id() == own ? io.stop() : asio::post(io, stop_after_return);
+    };
+    asio::post(io, [&] {
+      append(2);
+      asio::post(io, [&] { disk_responds.set_value(); });
+      stop_after_return();
+    });
+  }
+  SUBCASE("the loop stops") {
+    asio::post(io, [&] {
+      append(2);
+      io.stop();
+    });
+    options.on_stopped = [&] {
+      ++stops;
+      disk_responds.set_value();
+    };
+  }
+  SUBCASE("the Committer is destroyed") {
+    asio::post(io, [&] {
+      append(2);
+      runner.set_committer(nullptr);
+      disk_responds.set_value();
+      committer.reset();
+      io.stop();
+    });
+  }
+  runner.loop(std::move(options));
+  committer.reset();
+  CHECK(writer == std::this_thread::get_id());
+  CHECK(store.last_lsn() == 2);
+  CHECK(stops == 1);
 }

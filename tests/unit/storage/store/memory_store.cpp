@@ -48,6 +48,7 @@ class MemorySnapshot final : public TableSnapshot {
 }  // namespace
 
 void MemoryStore::append(std::span<const Record> records) {
+  if (before_append) before_append();
   if (records.empty()) return;
   const Lock lock(mutex_);
   Undo& undo = begin_write();

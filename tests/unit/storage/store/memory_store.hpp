@@ -24,7 +24,9 @@ namespace tandemq {
 
 class MemoryStore final : public Store {
  public:
-  std::function<void()> before_sync;  // Optional; set it before any thread uses the store.
+  // Optional; set them before any thread uses the store.
+  std::function<void()> before_append;
+  std::function<void()> before_sync;
 
   void append(std::span<const Record> records) override;
   void sync() override;
