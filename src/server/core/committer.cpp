@@ -22,6 +22,7 @@ constexpr std::uint64_t kDirectBytesMax = 512U << 10U;
 // once, because the scheduler alone can delay a write by that much. This is a token bucket.
 constexpr int kSlowWriteFactor = 20;
 constexpr Milliseconds kSlowWriteCredit = kSlowWriteFactor * 10ms;
+constexpr Milliseconds kSlowWriteDebtMax = 10s;
 
 std::optional<Milliseconds> sync_interval_of(const Config& config) {
   if (has_remote_node(config)) return kPairInterval;
@@ -79,7 +80,7 @@ void Committer::write_directly(SpareThread& spare) {
   }
   has_new_records_ = false;
   records_.drain(pending_);
-  spare.cover([this, &writing] {
+  spare.cover([this, &writing]() noexcept {
     write_pending(false);
     writing.unlock();  // The spare thread may be waiting in stop().
   });
@@ -182,17 +183,20 @@ void Committer::run() {
 // The core thread may call this too.
 void Committer::write_pending(bool sync_follows) {
   if (pending_.empty()) return;
-  const bool syncs = store_.append_syncs();
+  std::uint64_t bytes = 0;
+  for (const Record& record : pending_) bytes += record.bytes.size();
+  const bool should_be_quick = !sync_follows && bytes <= kDirectBytesMax && !store_.append_syncs();
   const auto began = std::chrono::steady_clock::now();
   {
     const DiskOperation::Scope watched(timings_.log_write);
     store_.append(pending_);
   }
   const auto took = std::chrono::steady_clock::now() - began;
-  if (took > TimeSlice::kLength && !syncs)
+  if (should_be_quick && took > TimeSlice::kLength) {
     slow_until_ = std::max(slow_until_, began - kSlowWriteCredit) + kSlowWriteFactor * took;
-  // Before the progress report, which makes the core check the backlog.
-  for (const Record& record : pending_) backlog_bytes_ -= record.bytes.size();
+    slow_until_ = std::min(slow_until_, began + took + kSlowWriteDebtMax);
+  }
+  backlog_bytes_ -= bytes;  // Before the progress report, which makes the core check it.
   note_written(sync_follows);
   pending_.clear();
 }

@@ -50,6 +50,7 @@ void SpareThread::cover(const std::function<void()>& call) {
   }
   if (!has_loop_) return;
   loop_.wake();
+  changed_.notify_all();
   changed_.wait(lock, [this] { return !has_loop_; });
   loop_.moved();
 }
@@ -66,6 +67,7 @@ void SpareThread::watch() {
     lock.unlock();
     run_loop(call);
     lock.lock();
+    changed_.wait(lock, [&] { return call_.running() != call; });  // The loop may have ended.
     has_loop_ = false;
     changed_.notify_all();
   }

@@ -199,6 +199,8 @@ bool LogReceiver::mark_outdated() {
 void LogReceiver::append_records() {
   for (Record& record : standby_.take_records())
     committer_.append(std::move(record), standby_.wants_flush());
+  // A standby that catches up always has more to read, so it leaves the writes to another thread.
+  if (!standby_.in_sync()) committer_.wake_writer();
 }
 
 void LogReceiver::drain() {

@@ -1,6 +1,7 @@
 """A disk that hangs, by fsfreeze: rows 54 and 21 of docs/reference/failures.md. tests/bench/stalled_disk.py
 measures the times."""
 
+import contextlib
 import pathlib
 import signal
 
@@ -35,9 +36,25 @@ def await_progress(pair, flow):
     pair.until(lambda: flow.acknowledged > before, "acknowledgements")
 
 
-def hangs_in_main_thread(node):
-    main = pathlib.Path(f"/proc/{node.process.pid}/task/{node.process.pid}")
-    return (main / "stat").read_text().rpartition(") ")[2].startswith("D")
+def hangs(node, thread):
+    """Returns whether a thread of that name is in an uninterruptible sleep."""
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # Another thread has ended.
+        stats = pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/stat")
+        return any(f"({thread}) D " in stat.read_text() for stat in stats)
+    return False
+
+
+def signal_during_write(cluster, node):
+    """Sends SIGTERM while the core thread hangs. Returns False if another thread hangs instead."""
+    with node.disk.frozen():
+        cluster.until(lambda: hangs(node, "tandemqd") or hangs(node, "log-writer"), "the write")
+        if not hangs(node, "tandemqd"):
+            return False
+        assert all(each.status()["peer"]["connected"] for each in cluster.nodes)
+        node.process.send_signal(signal.SIGTERM)
+        node.await_text("SIGTERM: stopping")
+        cluster.until(lambda: hangs(node, "tandemqd"), "the write to hang still")
+    return True
 
 
 @pytest.mark.parametrize("killed", [False, True], ids=["thawed", "killed"])
@@ -134,17 +151,12 @@ def test_a_node_whose_core_thread_hangs_in_a_write_answers_commands_and_signals(
     queue = Queue(cluster)
     with Flow(cluster, rate=100) as flow:
         await_progress(cluster, flow)
-        # After a write that the machine has delayed, another thread writes for a while.
-        for _ in range(5):
-            with node.disk.frozen():
-                cluster.until(lambda: stalled_ms(node) or hangs_in_main_thread(node), "the stall")
-                if not hangs_in_main_thread(node):
-                    continue
-                assert all(each.status()["peer"]["connected"] for each in cluster.nodes)
-                node.process.send_signal(signal.SIGTERM)
-                node.await_text("SIGTERM: stopping")
-                assert hangs_in_main_thread(node)
+        # After a write that the machine has delayed, the writer thread writes for a while.
+        for attempt in range(1, 5):
+            if signal_during_write(cluster, node):
                 break
+            later = flow.acknowledged + 300 * attempt
+            cluster.until(lambda: flow.acknowledged > later, "further messages")
         else:
             pytest.fail("the core thread has not written to the log")
         assert node.process.wait(STOP_TIMEOUT_S) == 0
