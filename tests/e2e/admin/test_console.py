@@ -12,6 +12,11 @@ from support.paths import ROOT
 FILES = sorted((ROOT / "tests/e2e/console").glob("*_test.mjs"))
 
 
+# Chromium needs a minute of CPU for the largest file, and shares the processors with all other
+# tests. Each wait in a file has its own limit. test_console_api.py covers the network threads.
+@pytest.mark.timeout(900)
+@pytest.mark.once
+@pytest.mark.parametrize("net_threads", ["shipped"], ids="threads-{}".format, indirect=True)
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
 def test_console(file, tmp_path):
     for *head, body in run_browser_tests(file, tmp_path):
