@@ -11,6 +11,7 @@ from support import wire
 from support.daemon import STOP_TIMEOUT_S
 from support.flow import Flow, Queue
 from support.monitoring import ANY_PORT, ask_health, metrics, value
+from support.pair import as_shipped
 from support.wait import wait_until
 
 TIMEOUTS = ("--heartbeat.timeout_ms=3000", "--replication.timeout_ms=3200")
@@ -76,6 +77,23 @@ def test_a_primary_whose_disk_hangs_hands_over_and_only_catches_up(on_disks, pai
             old.launch()
     cluster.await_equal()
     assert cluster.primary is not old and not old.says("a full sync") and not old.says("truncated")
+    queue.expect_all(cluster, flow)
+
+
+@pytest.mark.parametrize("mode", ["flushed", "written"])
+def test_heartbeats_continue_until_a_primary_whose_disk_hangs_hands_over(on_disks, pair, mode):
+    """The shipped heartbeat timeout is a quarter of the time after which a disk counts as stalled."""
+    cluster = on_disks(pair(mode=mode, policy="heartbeat", timing=as_shipped))
+    old, successor = cluster.primary, cluster.standby
+    queue = Queue(cluster)
+    with Flow(cluster, rate=100) as flow:
+        await_progress(cluster, flow)
+        timeouts_before = successor.says("(primary gone)")
+        with old.disk.frozen():
+            cluster.await_takeover()
+            await_progress(cluster, flow)
+    assert successor.says("(primary gone)") == timeouts_before, cluster.text()
+    cluster.await_equal()
     queue.expect_all(cluster, flow)
 
 
