@@ -16,7 +16,8 @@ ifeq ($(FLAVOUR),release)
   # -g1 is enough for backtraces, including inlined functions. To inspect variables in a debugger,
   # use DEBUG=-g, which takes a fifth longer to compile.
   # All symbols are bound at the start, so the PLT would only add a jump to each call of a library.
-  FLAVOUR_FLAGS := -O2 -fno-plt $(DEBUG) $(HARDENED)
+  # A section for each function lets the linker order them; see link.mk.
+  FLAVOUR_FLAGS := -O2 -fno-plt -ffunction-sections $(DEBUG) $(HARDENED)
 else ifeq ($(FLAVOUR),tsan)
   # With a precompiled header, clang compiles this faster than g++.
   COMPILER := clang++

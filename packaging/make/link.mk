@@ -35,10 +35,19 @@ $(P)/%.components.o: packaging/components packaging/components.tsv \
 	@mkdir -p $(@D)
 	$(Q)$(COMPONENTS) cpp $* | $(COMPILER) $(call compile_flags) -x c++ -c - -o $@
 
+# A quiet broker wakes up with cold caches, and then waits for each page of its code. So the linker
+# keeps the functions of the message path together, as with Chromium's order file. An outdated name
+# in the list is ignored. Of the linkers, only GNU ld gets the script: gold and mold cannot read it.
+$(B)/hot_functions.ld: packaging/make/hot_functions.txt | $(B)/compile.flags
+	$(Q){ echo 'SECTIONS { .text.hot : {'; sed -n 's/^_Z.*/  *(.text.&)/p' $<; \
+	  echo '} } INSERT BEFORE .text;'; } > $@
+is_gnu_ld = $(shell $(COMPILER) $(LINK_FLAGS) -Wl,--version 2> /dev/null | grep '^GNU ld ')
+
 $(P)/tandemqd: $(call objects_of,$(DAEMON_SOURCES)) $(P)/daemon.components.o \
-               $(call optimised_in,$(LIB_OBJECTS)) $(LIB) $(STATIC) $(P)/link.flags
+               $(call optimised_in,$(LIB_OBJECTS)) $(LIB) $(STATIC) $(B)/hot_functions.ld \
+               $(P)/link.flags
 	$(call say,LINK,$@)
-	$(link) $(ALLOCATOR) -o $@
+	$(link) $(ALLOCATOR) $(if $(is_gnu_ld),-T $(filter %.ld,$^)) -o $@
 $(P)/tandemqctl: $(call objects_of,$(CTL_SOURCES)) $(P)/ctl.components.o $(LIB) $(STATIC) \
                  $(P)/link.flags
 	$(call say,LINK,$@)
