@@ -29,6 +29,8 @@ constexpr std::size_t kClosingMax = 4;            // Deleted files that are stil
 constexpr std::size_t kZeroedBytes = 64U << 10U;  // The zeros that are preallocated at a time.
 // For larger syncs, such as the periodic ones of a pair, the zeros cost more than they save.
 constexpr std::uint64_t kSmallSyncBytes = 8'192;
+constexpr std::uint64_t kLargeGroupBytes = 16'384;
+constexpr std::uint64_t kAllocatedBytes = 1U << 20U;  // The space that is allocated after one.
 
 // Aligned, so that a write of whole pages cannot be interrupted within one of them.
 alignas(kWalPageBytes) constexpr std::array<char, kZeroedBytes> kZeros{};
@@ -140,6 +142,7 @@ void Wal::append(std::span<const Record> records) {
       is_small && synced_lsn() + 1 == first ? padding_after(end, bytes, next) : "";
   if (!padding.empty()) add_part(padding.data(), rest_of_page(end));
   zero_stale_pages(end);
+  if (bytes >= kLargeGroupBytes) allocate_ahead(offset, end);
   write_all(std::move(parts), offset);
   padding_ = std::move(padding);
   if (is_small && end >= stale_end_) zero_ahead(end);
@@ -165,6 +168,16 @@ void Wal::zero_ahead(std::uint64_t end) {
   zeroed_end_ = end + size;
   // A failure is harmless, because the zeros only save time.
   std::ignore = ::pwrite(newest_->number(), kZeros.data(), size, static_cast<off_t>(end));
+}
+
+// Allocates the blocks for a write from `offset` to `end` and for the following ones, without
+// changing the size of the file. Otherwise ext4 reserves space for each 4 KB separately.
+void Wal::allocate_ahead(std::uint64_t offset, std::uint64_t end) {
+  if (end <= allocated_end_) return;
+  allocated_end_ = std::clamp(options_.segment_bytes, end, end + kAllocatedBytes);
+  // A failure is harmless, because the write then allocates its own blocks.
+  std::ignore = ::fallocate(newest_->number(), FALLOC_FL_KEEP_SIZE, static_cast<off_t>(offset),
+                            static_cast<off_t>(allocated_end_ - offset));
 }
 
 // Clears the pages of a recycled segment that a write up to `end` touches, so that no sector mixes
@@ -322,7 +335,7 @@ void Wal::open_newest() {
   newest_path_ = path_of(segments_.back().first);
   const auto file = std::make_shared<Descriptor>(ensure_open(newest_path_, O_WRONLY));
   newest_id_ = file_id(*file);
-  zeroed_end_ = stale_end_ = 0;
+  zeroed_end_ = stale_end_ = allocated_end_ = 0;
   padding_.clear();
   const std::scoped_lock lock(mutex_, end_mutex_);
   newest_ = file;

@@ -148,6 +148,7 @@ class Wal {
   Result<void> shorten_newest(Lsn from);
   void write_all(std::vector<iovec> parts, std::uint64_t offset);
   void zero_ahead(std::uint64_t end);
+  void allocate_ahead(std::uint64_t offset, std::uint64_t end);
   void zero_stale_pages(std::uint64_t end);
   [[nodiscard]] std::string padding_after(std::uint64_t offset, std::uint64_t bytes,
                                           Lsn next) const;
@@ -155,10 +156,11 @@ class Wal {
 
   const Options options_;
   const std::shared_ptr<const int> held_ = std::make_shared<const int>(0);
-  std::string headers_;           // The buffer for the headers of one append().
-  std::uint64_t zeroed_end_ = 0;  // The end of the preallocated zeros in the newest segment.
-  std::uint64_t stale_end_ = 0;   // The end of its old content, if it is recycled.
-  std::string padding_;           // The empty groups after its last record; see padding_after().
+  std::string headers_;              // The buffer for the headers of one append().
+  std::uint64_t zeroed_end_ = 0;     // The end of the preallocated zeros in the newest segment.
+  std::uint64_t stale_end_ = 0;      // The end of its old content, if it is recycled.
+  std::string padding_;              // The empty groups after its last record; see padding_after().
+  std::uint64_t allocated_end_ = 0;  // See allocate_ahead().
   std::uint64_t torn_bytes_ = 0;
   bool lacks_tail_ = false;
   WalSizes sizes_;

@@ -9,8 +9,10 @@
 
 namespace tandemq::tests {
 
-TempDirectory::TempDirectory()
-    : path_((std::filesystem::temp_directory_path() / "tandemq_store_XXXXXX").string()) {
+TempDirectory::TempDirectory() : TempDirectory(std::filesystem::temp_directory_path()) {}
+
+TempDirectory::TempDirectory(const std::string& parent)
+    : path_((std::filesystem::path(parent) / "tandemq_store_XXXXXX").string()) {
   REQUIRE(mkdtemp(path_.data()) != nullptr);
 }
 

@@ -13,6 +13,7 @@ namespace tandemq::tests {
 class TempDirectory {
  public:
   TempDirectory();
+  explicit TempDirectory(const std::string& parent);
   ~TempDirectory();
   TempDirectory(const TempDirectory&) = delete;
   TempDirectory& operator=(const TempDirectory&) = delete;

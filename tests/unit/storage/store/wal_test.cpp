@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <doctest/doctest.h>
+#include <sys/stat.h>
 
 namespace tandemq {
 namespace {
@@ -261,6 +262,24 @@ TEST_CASE("small groups do not change the size of the file, and a crash among th
   CHECK(fs::file_size(files_of(crashed).back()) == (lost == 0 ? fs::file_size(file) : size));
   write(*log, 21, 60);
   CHECK(content_of(*log).size() == 60 - lost);
+}
+
+TEST_CASE("large groups allocate space ahead, but not beyond 1 MB or the end of the segment") {
+  constexpr std::int64_t kGroupBytes = 100'000;
+  constexpr std::int64_t kSlackBytes = 70'000;  // For the rounding to blocks.
+  const TempDirectory directory("/dev/shm");    // XFS would allocate more, and ZFS nothing.
+  const auto log = Wal::open({directory.path(), nullptr, 30 * kGroupBytes}).value();
+  for (Lsn lsn = 1; lsn <= 60; ++lsn) {
+    log->append(std::vector{record_of(lsn, noise(lsn, kGroupBytes))});
+    struct stat file = {};
+    REQUIRE(::stat(files_of(directory.path()).back().c_str(), &file) == 0);
+    const auto groups = static_cast<std::int64_t>((lsn - 1) % 30 + 1);
+    CHECK(file.st_size / kGroupBytes == groups);
+    const std::int64_t unused = file.st_blocks * 512 - file.st_size;
+    CHECK(unused < (groups < 30 ? 1 << 20 : 0) + kSlackBytes);
+    if (groups == 1) CHECK(unused >= 1 << 20);
+  }
+  CHECK(content_of(*log).size() == 60);
 }
 
 TEST_CASE("after a power loss, an unwritten sector in unsynced records is the end of the log") {
