@@ -153,12 +153,12 @@ PeerTls::PeerTls(SSL_CTX* context, bool is_client, const std::vector<std::string
 }
 
 Result<void> PeerTls::check(int result) {
+  const unsigned long first = take_tls_error();
   const int error = SSL_get_error(connection_.get(), result);
   if (error == SSL_ERROR_WANT_READ) return {};
   is_open_ = false;
-  if (error == SSL_ERROR_ZERO_RETURN) return failure("closed the connection");
-  const unsigned long first = ERR_get_error();
-  ERR_clear_error();
+  // A fatal alert also gives this result, but leaves an error.
+  if (error == SSL_ERROR_ZERO_RETURN && first == 0) return failure("closed the connection");
   return failure(tls_failure(connection_.get(), first));
 }
 
@@ -172,7 +172,6 @@ Result<bool> PeerTls::handshake() {
 
 Result<std::size_t> PeerTls::read(std::span<char> to) {
   if (input_.empty() && SSL_has_pending(connection_.get()) == 0) return 0;
-  clear_tls_errors();
   std::size_t size = 0;
   const int result = SSL_read_ex(connection_.get(), to.data(), to.size(), &size);
   if (result == 1) return size;

@@ -51,8 +51,11 @@ int feed_bio(BIO* bio, std::string_view& input, char* to, int size) {
   return static_cast<int>(copied);
 }
 
-void clear_tls_errors() {
-  if (ERR_peek_error() != 0) ERR_clear_error();
+unsigned long take_tls_error() {
+  unsigned long first = 0;
+  while (const unsigned long error = ERR_get_error())
+    if (first == 0 && ERR_GET_LIB(error) == ERR_LIB_SSL) first = error;
+  return first;
 }
 
 }  // namespace tandemq

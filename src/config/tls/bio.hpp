@@ -36,8 +36,9 @@ class BioMethod {
 // number. Returns -1 and asks OpenSSL to retry if `input` is empty.
 int feed_bio(BIO* bio, std::string_view& input, char* to, int size);
 
-// Empties the thread's error queue, as SSL_get_error() requires before each call of OpenSSL. For
-// an empty queue this is much cheaper than ERR_clear_error().
-void clear_tls_errors();
+// Empties the thread's error queue, and returns its first error of libssl, or 0. Call it between a
+// failed read or write and SSL_get_error(), which would take any queued error for that call's.
+// Emptying the queue beforehand, as OpenSSL's manual suggests, would slow down every message.
+unsigned long take_tls_error();
 
 }  // namespace tandemq

@@ -19,16 +19,6 @@ namespace {
 
 constexpr std::size_t kViewsMax = 64;  // Buffers per sendmsg(); the rest go with the next call.
 
-// These call the kernel directly. The C library's wrappers are cancellation points, which costs
-// four locked instructions per call, and we never cancel a thread.
-ssize_t receive(int socket, std::span<char> buffer) {
-  return ::syscall(SYS_recvfrom, socket, buffer.data(), buffer.size(), 0, nullptr, nullptr);
-}
-
-ssize_t send_bytes(int socket, const void* bytes, std::size_t size, int flags) {
-  return ::syscall(SYS_sendto, socket, bytes, size, flags, nullptr, 0);
-}
-
 ssize_t send_views(int socket, std::span<iovec> views, int flags) {
   if (views.size() == 1) return send_bytes(socket, views[0].iov_base, views[0].iov_len, flags);
   msghdr message{};
@@ -38,6 +28,14 @@ ssize_t send_views(int socket, std::span<iovec> views, int flags) {
 }
 
 }  // namespace
+
+ssize_t receive_bytes(int socket, std::span<char> buffer) {
+  return ::syscall(SYS_recvfrom, socket, buffer.data(), buffer.size(), 0, nullptr, nullptr);
+}
+
+ssize_t send_bytes(int socket, const void* bytes, std::size_t size, int flags) {
+  return ::syscall(SYS_sendto, socket, bytes, size, flags, nullptr, 0);
+}
 
 ClientSocket::ClientSocket(ConnectionId connection, int socket, std::unique_ptr<TlsStream> stream)
     : id(connection),
@@ -56,7 +54,7 @@ ClientSocket::~ClientSocket() {
 
 ClientSocket::ReadResult ClientSocket::read(std::span<char> buffer) {
   if (tls) return tls->read(buffer);
-  const ssize_t size = receive(descriptor.number(), buffer);
+  const ssize_t size = receive_bytes(descriptor.number(), buffer);
   if (size > 0) return {static_cast<std::size_t>(size), false, 0};
   if (size == 0) return {0, true, 0};
   const int error = errno;

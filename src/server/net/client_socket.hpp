@@ -19,10 +19,17 @@
 #include <span>
 #include <string>
 
+#include <sys/types.h>
+
 namespace tandemq {
 
 class TlsStream;
 struct WebSocketStream;
+
+// These behave like recv() and send(), but call the kernel directly. The C library's wrappers are
+// cancellation points, which costs four locked instructions per call, and we never cancel a thread.
+ssize_t receive_bytes(int socket, std::span<char> buffer);
+ssize_t send_bytes(int socket, const void* bytes, std::size_t size, int flags);
 
 class ClientSocket {
  public:

@@ -6,14 +6,14 @@
 
 #include <memory>
 #include <optional>
+#include <random>
 #include <string>
 #include <utility>
 
-#include "tests/unit/storage/store/samples.hpp"
-#include <random>
 #include <asio/ssl/context.hpp>
 #include <asio/ssl/stream.hpp>
 #include <doctest/doctest.h>
+#include <openssl/err.h>
 
 namespace tandemq {
 namespace {
@@ -207,6 +207,20 @@ TEST_CASE("large and small records in any order arrive intact, and all their byt
   CHECK((nodes.acceptor.frames == sent));
   CHECK(nodes.dialler.link->unsent_bytes() == 0);
   CHECK(nodes.dialler.link->sent_bytes() == nodes.acceptor.link->received_bytes());
+}
+
+TEST_CASE("an error that other code has left in OpenSSL's queue does not end a link") {
+  TwoNodes nodes;
+  nodes.dialler.tls = nodes.acceptor.tls = context_of({});
+  nodes.open();
+  Records frame;
+  frame.records.emplace_back(tests::noise(1, 20'000'000));  // Many reads end within a TLS record.
+  nodes.dialler.link->send(frame);
+  CHECK(nodes.run_until([&] {
+    ERR_raise(ERR_LIB_SSL, ERR_R_INTERNAL_ERROR);
+    return !nodes.acceptor.frames.empty();
+  }));
+  ERR_clear_error();
 }
 
 TEST_CASE("without certificates another secret is refused during the handshake of TLS") {

@@ -162,8 +162,8 @@ struct TlsStream::Pipe {
   static int write(BIO* bio, const char* from, int size) {
     BIO_clear_retry_flags(bio);
     const auto& stream = *static_cast<TlsStream*>(BIO_get_data(bio));
-    const ssize_t sent = ::send(stream.socket_, from, static_cast<std::size_t>(size),
-                                MSG_NOSIGNAL | (stream.separates_ ? MSG_EOR : 0));
+    const ssize_t sent = send_bytes(stream.socket_, from, static_cast<std::size_t>(size),
+                                    MSG_NOSIGNAL | (stream.separates_ ? MSG_EOR : 0));
     if (sent < 0 && should_retry(errno)) BIO_set_retry_write(bio);
     return static_cast<int>(sent);
   }
@@ -200,7 +200,7 @@ bool TlsStream::fill_input(ClientSocket::ReadResult& result) {
     std::string().swap(held_);  // Frees the memory.
     return true;
   }
-  const ssize_t size = ::recv(socket_, buffers_.input.data(), buffers_.input.size(), 0);
+  const ssize_t size = receive_bytes(socket_, buffers_.input);
   const int error = size < 0 ? errno : 0;
   if (size > 0) input_ = {buffers_.input.data(), static_cast<std::size_t>(size)};
   if (size == 0) result = {0, true, 0};
@@ -280,7 +280,6 @@ ClientSocket::ReadResult TlsStream::read(std::span<char> buffer) {
     return result;
   }
   for (;;) {
-    clear_tls_errors();
     const std::span<char> room = buffer.subspan(result.size);
     const int size = SSL_read(ssl_.get(), room.data(), static_cast<int>(room.size()));
     if (size > 0) {
@@ -288,16 +287,18 @@ ClientSocket::ReadResult TlsStream::read(std::span<char> buffer) {
       if (input_.empty() && SSL_has_pending(ssl_.get()) == 0) return result;
       continue;
     }
+    const bool has_error = take_tls_error() != 0;
     const int error = SSL_get_error(ssl_.get(), size);
     keep_unread_input();
     if (error == SSL_ERROR_WANT_READ) return result;
-    result.wants_output = error == SSL_ERROR_WANT_WRITE;  // A response to a KeyUpdate.
+    // A response to a KeyUpdate must be sent. The alert after an error is not awaited.
+    result.wants_output = error == SSL_ERROR_WANT_WRITE && !has_error;
     if (result.wants_output) return result;
     // The bytes read so far are still valid, and the hub receives them together with the end.
     result.ended = true;
-    if (error != SSL_ERROR_ZERO_RETURN) {
+    if (error != SSL_ERROR_ZERO_RETURN || has_error) {  // A fatal alert gives both.
       result.error = EPROTO;
-      fail(text_of_error(ssl_.get(), *context_));
+      give_up();
     }
     return result;
   }
@@ -311,12 +312,12 @@ ClientSocket::SendResult TlsStream::send(Outbox& outbox, WebSocketOutput* frames
     if (separates_ && writes == kSeparateWritesMax) return ClientSocket::SendResult::blocked;
     const std::span<const char> payload =
         next_payload(outbox, frames, pool, buffers_.output, separates_);
-    clear_tls_errors();
     const int size = SSL_write(ssl_.get(), payload.data(), static_cast<int>(payload.size()));
     if (size <= 0) {
+      take_tls_error();
       if (SSL_get_error(ssl_.get(), size) == SSL_ERROR_WANT_WRITE)
         return ClientSocket::SendResult::blocked;
-      fail(text_of_error(ssl_.get(), *context_));
+      give_up();
       return ClientSocket::SendResult::failed;
     }
     if (frames == nullptr) {

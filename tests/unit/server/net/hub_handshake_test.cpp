@@ -14,7 +14,9 @@
 #include <vector>
 
 #include <doctest/doctest.h>
+#include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <sys/socket.h>
 
 namespace tandemq {
 namespace {
@@ -147,6 +149,52 @@ TEST_CASE("the keys of a connection may change under way") {
     loop.put_out(id, answer_to_ping());
     REQUIRE(loop.run_until([&] { return peer->read() && peer->received.size() == 2 * round; }));
   }
+}
+
+TEST_CASE("an error that other code has left in OpenSSL's queue does not end a connection") {
+  const TlsFixture fixture;
+  for (const int library : {ERR_LIB_RSA, ERR_LIB_SSL}) {
+    Loopback loop;
+    auto peer = enter(loop, fixture.context(), fixture.settings);
+    mqtt::Publish packet;
+    packet.topic = "large";
+    packet.payload.assign(40'000, 'x');  // The first read ends within a TLS record.
+    peer->send(bytes_of(std::move(packet)));
+    REQUIRE(loop.run_until([&] {
+      ERR_raise(library, ERR_R_INTERNAL_ERROR);
+      return loop.count<Received>() == 1;
+    }));
+
+    constexpr std::size_t kMoreThanSocketHolds = 12'000'000;
+    loop.deliver(loop.last<Opened>().connection, QoS::at_least_once, "large",
+                 std::string(kMoreThanSocketHolds, 'x'));
+    REQUIRE(loop.run_until([&] {
+      REQUIRE(peer->read());
+      ERR_raise(library, ERR_R_INTERNAL_ERROR);
+      return peer->received.size() > kMoreThanSocketHolds;
+    }));
+    ERR_clear_error();
+    CHECK(loop.count<Closed>() == 0);
+  }
+}
+
+TEST_CASE("a damaged TLS record in either direction ends its connection as a protocol error") {
+  const TlsFixture fixture;
+  Loopback loop;
+  const auto [accepted, client] = tests::make_connection();
+  loop.hub.offer(accepted, std::make_unique<Origin>(), {fixture.context()});
+  TlsPeer peer(client, fixture.settings);
+  REQUIRE(loop.run_until([&] { return peer.shake() && loop.count<Opened>() == 1; }));
+  const std::string record = std::string("\x17\x03\x03\x00\x20", 5) + std::string(32, 'x');
+  int sender = client;
+  SUBCASE("from the client") {}
+  SUBCASE("to the client, which responds with an alert") {
+    sender = accepted;
+  }
+  REQUIRE(::send(sender, record.data(), record.size(), 0) == std::ssize(record));
+  if (sender == accepted) REQUIRE(loop.run_until([&] { return !peer.read(); }));
+  REQUIRE(loop.run_until([&] { return loop.count<Closed>() == 1; }));
+  CHECK(loop.last<Closed>().cause == "Protocol error");
 }
 
 TEST_CASE("an end that was asked for says goodbye, behind the last packet") {
