@@ -118,7 +118,7 @@ class Loads:
         self.long_queue = None
 
     @contextlib.contextmanager
-    def started(self, subject, more=(), wrapper=()):
+    def started(self, subject, more=(), wrapper=(), **pair_arguments):
         """Yields the broker that clients use, and the load's arguments for a standby."""
         options = [*subject.options, *more]
         programs = self.options.before if subject.earlier else None
@@ -128,8 +128,12 @@ class Loads:
             return
         if not any("threads.net" in option for option in options):
             options.append("--threads.net=0")
-        with replicated.Pair(self.run, options, wrapper=wrapper, programs=programs) as pair:
+        with replicated.Pair(self.run, options, wrapper=wrapper, programs=programs,
+                             **pair_arguments) as pair:
             yield pair.primary, f"--standby-pid {pair.standby.process.pid}"
+            verdict = pair.standby.ctl("status")["failover"]["verdict"]
+            if verdict["state"] == "blocked":  # Such a standby polls more often.
+                raise RuntimeError(f"the standby could not take over: {verdict['reason']}")
 
     def traffic(self, subject, arguments, seconds=None, wrapper=()):
         with self.started(subject, wrapper=wrapper) as (broker, standby):
@@ -159,17 +163,21 @@ class Loads:
         return authority, authority.issue("broker", key="ec"), users, rules
 
     def secured_traffic(self, subject, arguments):
-        """Each device has TLS 1.3 and its own user, who may write only its own topics."""
+        """Each device has TLS 1.3 and its own user, who may write only its own topics. The subject
+        is a pair or Mosquitto."""
         authority, server, users, rules = self.security_files
-        port = self.run.free_port()
+        ports = {name: self.run.free_port() for name in "ab"}
+
+        def listener_of(name):
+            return [f"--listener=mqtts://127.0.0.1:{ports[name]}?cert={server.cert}&key={server.key}"]
+
         if subject.kind == "mosquitto":
-            more = [f"listener {port} 127.0.0.1", f"certfile {server.cert}", f"keyfile {server.key}",
-                    f"password_file {users}", f"acl_file {rules}"]
+            more = [f"listener {ports['a']} 127.0.0.1", f"certfile {server.cert}",
+                    f"keyfile {server.key}", f"password_file {users}", f"acl_file {rules}"]
         else:
-            more = [f"--listener=mqtts://127.0.0.1:{port}?cert={server.cert}&key={server.key}",
-                    f"--auth.password_file={users}", f"--auth.acl_file={rules}"]
-        with self.started(subject, more) as (broker, standby):
-            broker.port = port
+            more = [f"--auth.password_file={users}", f"--auth.acl_file={rules}"]
+        with self.started(subject, more, own=listener_of) as (broker, standby):
+            broker.port = ports["a"]
             return self.run.run_load(
                 broker, f"{arguments} {standby} --connections {SECURED_DEVICES} --user reader "
                 f"--user-each --password secret --tls {authority.pem}", self.options.seconds)

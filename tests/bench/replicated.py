@@ -86,7 +86,10 @@ class Node:
 
 
 class Pair:
-    def __init__(self, run, options=(), cpus=None, prepare=None, wrapper=(), programs=None):
+    """`own` returns further options for the node "a" or "b"."""
+
+    def __init__(self, run, options=(), cpus=None, prepare=None, wrapper=(), programs=None,
+                 own=lambda name: ()):
         self.home = tempfile.TemporaryDirectory(prefix="bench-")
         directory = self.home.name
         with open(os.path.join(directory, "secret"), "w") as file:
@@ -95,8 +98,8 @@ class Pair:
         if prepare:
             prepare(directory)
         ports = [run.free_port(), run.free_port()]
-        self.nodes = [Node(run, name, directory, ports, cpus or run.broker_cpus(), options, wrapper,
-                           programs) for name in "ab"]
+        self.nodes = [Node(run, name, directory, ports, cpus or run.broker_cpus(),
+                           [*options, *own(name)], wrapper, programs) for name in "ab"]
         self.primary, self.standby = self.nodes
         try:
             status = self.primary.wait(lambda state: True, "start")
