@@ -49,7 +49,7 @@ void Feed::append(const Record& record, Instant now) {
   ENSURE(record.position.lsn == log_.end().lsn + 1, "the log has no gaps");
   log_.append(record, now);
   if (!has_acknowledged_)
-    has_acknowledged_ = open_record(record.bytes).map(acknowledges).value_or(true);
+    has_acknowledged_ = open_record(record.bytes.joined()).map(acknowledges).value_or(true);
   const Lsn unconfirmed = quorum_.first_unconfirmed();
   // Memory that is freed soon is still in the processor's cache when the next record gets it.
   const bool keeps_up = quorum_.in_sync() && stream_.phase() == Phase::streaming;

@@ -34,7 +34,7 @@ struct FeedRequest {
 
 struct LogPiece {
   Lsn from = 0;
-  std::vector<SharedBytes> records;  // Empty: the record `from` has been deleted.
+  std::vector<RecordBytes> records;  // Empty: the record `from` has been deleted.
 };
 struct ReadFailed {
   std::string why;

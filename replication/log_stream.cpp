@@ -46,8 +46,8 @@ void LogStream::begin(const Hello& hello, Lsn first_lsn, Instant now) {
     // After a snapshot no record is needed for the comparison; it might be an unreadable one.
     if (hello.end == snapshot_.progress().snapshot.at) return stream_or_replace(true, now);
   }
-  const std::vector<SharedBytes> records = log_.read(next_, 1);
-  if (!records.empty()) return compare_chain(records.front(), now);
+  const std::vector<RecordBytes> records = log_.read(next_, 1);
+  if (!records.empty()) return compare_chain(records.front().joined(), now);
   request(ReadLog{std::min(next_, log_.end().lsn), 1});
 }
 
@@ -97,7 +97,7 @@ void LogStream::end(Instant now) {
 void LogStream::send_records() {
   if (!sends_log()) return;
   while (next_ <= log_.end().lsn && unreceived_bytes_ < profile_.window_bytes) {
-    std::vector<SharedBytes> records = log_.read(next_, profile_.piece_bytes);
+    std::vector<RecordBytes> records = log_.read(next_, profile_.piece_bytes);
     if (records.empty()) {
       phase_ = Phase::catching_up;
       // A record that is not written yet cannot be read back.
@@ -112,9 +112,9 @@ void LogStream::send_records() {
   snapshot_.caught_up();
 }
 
-void LogStream::send(std::vector<SharedBytes>&& records) {
+void LogStream::send(std::vector<RecordBytes>&& records) {
   std::uint64_t bytes = 0;
-  for (const SharedBytes& record : records) bytes += record.size();
+  for (const RecordBytes& record : records) bytes += record.size();
   const Lsn first = next_;
   next_ += records.size();
   sent_.push_back({next_ - 1, bytes});
@@ -198,7 +198,7 @@ Result<void> LogStream::receive_piece(LogPiece&& piece, Instant now) {
     if (piece.records.empty()) {
       begin_snapshot(next_ - 1, now);
     } else {
-      compare_chain(piece.records.front(), now);
+      compare_chain(piece.records.front().joined(), now);
     }
     return {};
   }

@@ -99,7 +99,7 @@ class LogStream {
   void begin_snapshot(Lsn fork, Instant now);
   void welcome(Welcome::Method method, Lsn lsn);
   Result<void> receive_piece(LogPiece&& piece, Instant now);
-  void send(std::vector<SharedBytes>&& records);
+  void send(std::vector<RecordBytes>&& records);
   void request(FeedRequest::What what);
   void forget_requests();
 

@@ -93,7 +93,7 @@ class Out {
     return value.has_value();
   }
   void history(const char* field, const TermHistory& value);
-  void records(const char* field, const std::vector<SharedBytes>& value);
+  void records(const char* field, const std::vector<RecordBytes>& value);
   void ends(const char* field, const FourTuple& value) {
     flag(field, value.ours.address.is_v6);
     for (const IpEndpoint* end : {&value.ours, &value.theirs}) {
@@ -166,7 +166,7 @@ class In {
     return present;
   }
   void history(const char* field, TermHistory& value);
-  void records(const char* field, std::vector<SharedBytes>& value);
+  void records(const char* field, std::vector<RecordBytes>& value);
   void ends(const char* field, FourTuple& value) {
     flag(field, value.ours.address.is_v6);
     value.theirs.address.is_v6 = value.ours.address.is_v6;
@@ -241,21 +241,22 @@ void In::history(const char* field, TermHistory& value) {
   note(field);
 }
 
-void Out::records(const char*, const std::vector<SharedBytes>& value) {
+void Out::records(const char*, const std::vector<RecordBytes>& value) {
   writer_.varint(value.size());
-  for (const SharedBytes& record : value) {
+  for (const RecordBytes& record : value) {
     writer_.varint(record.size());
-    spliced_ != nullptr ? spliced_->append(record) : writer_.bytes(record);
+    for (const SharedBytes& piece : record.pieces())
+      spliced_ != nullptr ? spliced_->append(piece) : writer_.bytes(piece);
   }
 }
 
-void In::records(const char* field, std::vector<SharedBytes>& value) {
+void In::records(const char* field, std::vector<RecordBytes>& value) {
   const std::uint64_t count = reader_.varint();
   if (count > reader_.size()) reader_.fail();  // Each record takes at least one byte.
   if (reader_.ok()) value.reserve(static_cast<std::size_t>(std::min(count, kReservedMax)));
   for (std::uint64_t i = 0; reader_.ok() && i < count; ++i) {
     const ByteView bytes = reader_.varint_bytes();
-    value.push_back(owner_ ? SharedBytes(owner_, bytes) : std::string(bytes));
+    value.emplace_back(owner_ ? SharedBytes(owner_, bytes) : std::string(bytes));
   }
   note(field);
 }

@@ -96,7 +96,7 @@ struct Records {
   Lsn first = 0;
   Lsn committed = 0;   // Records up to here are committed, so the tables may hold them.
   bool flush = false;  // An output waits until the standby has flushed these records.
-  std::vector<SharedBytes> records;
+  std::vector<RecordBytes> records;
   bool operator==(const Records&) const = default;
 };
 

@@ -28,8 +28,8 @@ void RecentLog::shrink(std::uint64_t bytes_max, Lsn needed_from) {
   }
 }
 
-std::vector<SharedBytes> RecentLog::read(Lsn from, std::uint64_t bytes_max) const {
-  std::vector<SharedBytes> records;
+std::vector<RecordBytes> RecentLog::read(Lsn from, std::uint64_t bytes_max) const {
+  std::vector<RecordBytes> records;
   if (from < first()) return records;
   std::uint64_t bytes = 0;
   for (Lsn lsn = from; lsn <= end_.lsn && bytes < bytes_max; ++lsn) {

@@ -26,7 +26,7 @@ class RecentLog {
   [[nodiscard]] Lsn first() const { return end_.lsn + 1 - records_.size(); }
   // Returns records starting at `from`, until their total size reaches `bytes_max`. Returns none if
   // `from` is not in memory.
-  [[nodiscard]] std::vector<SharedBytes> read(Lsn from, std::uint64_t bytes_max) const;
+  [[nodiscard]] std::vector<RecordBytes> read(Lsn from, std::uint64_t bytes_max) const;
   // Returns when the record was appended. It must be in memory.
   [[nodiscard]] Instant appended_at(Lsn lsn) const { return records_[lsn - first()].at; }
   // Returns the total size of the records in memory from `from` on.
@@ -37,7 +37,7 @@ class RecentLog {
 
  private:
   struct Recent {
-    SharedBytes bytes;
+    RecordBytes bytes;
     Instant at;
     std::uint64_t bytes_before = 0;  // The total size of all records appended before this one.
   };

@@ -35,7 +35,7 @@ Result<void> StandbyReplay::resume(const SliceIsOver& slice_is_over) {
 
 Result<void> StandbyReplay::defer(Records&& records) {
   if (auto begun = begin_frame(records); !begun) return begun;
-  for (SharedBytes& bytes : records.records) {
+  for (RecordBytes& bytes : records.records) {
     TRY(opened, open_next(bytes));
     deferred_.push_back({bytes, std::move(*opened)});
     deferred_bytes_ += bytes.size();
@@ -61,14 +61,15 @@ Result<void> StandbyReplay::begin_frame(const Records& records) {
   return {};
 }
 
-Result<RecordReader> StandbyReplay::open_next(const SharedBytes& bytes) const {
-  TRY(opened, RecordReader::open(bytes, end_));
+Result<RecordReader> StandbyReplay::open_next(RecordBytes& bytes) const {
+  if (bytes.pieces().size() > 1) bytes = bytes.joined();
+  TRY(opened, RecordReader::open(bytes.pieces().front(), end_));
   if (const Term term = opened->head().position.term; term < end_.term || leader_ < term)
     return failure("record {} has an impossible term", end_.lsn + 1);
   return opened;
 }
 
-void StandbyReplay::accept(const Position& position, SharedBytes&& bytes) {
+void StandbyReplay::accept(const Position& position, RecordBytes&& bytes) {
   end_ = position;
   progress_.received = end_.lsn;
   records_.push_back({end_, std::move(bytes)});

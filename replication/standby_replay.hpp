@@ -56,14 +56,15 @@ class StandbyReplay {
 
  private:
   struct Deferred {
-    SharedBytes bytes;  // `reader` points into them.
+    RecordBytes bytes;  // `reader` points into them.
     RecordReader reader;
   };
 
   Result<void> begin_frame(const Records& records);
-  [[nodiscard]] Result<RecordReader> open_next(const SharedBytes& bytes) const;
+  // Joins the pieces of `bytes` first, because the reader points into them.
+  [[nodiscard]] Result<RecordReader> open_next(RecordBytes& bytes) const;
   Result<void> apply(RecordReader& reader, const SliceIsOver& slice_is_over);
-  void accept(const Position& position, SharedBytes&& bytes);
+  void accept(const Position& position, RecordBytes&& bytes);
 
   State& state_;
   Position end_;

@@ -1,6 +1,10 @@
 #include "base/checksum.hpp"
 
 #include "base/checksum_avx2.hpp"
+#include "base/ensure.hpp"
+
+#include <memory>
+#include <vector>
 
 #include <xxhash.h>
 
@@ -9,15 +13,42 @@ namespace {
 
 std::uint64_t table_secret = 0;
 
+bool prefers_avx2([[maybe_unused]] std::size_t size) {
+#ifdef __x86_64__
+  constexpr std::size_t kVectorBytesMin = 16'384;  // The vector units take a while to wake up.
+  return size >= kVectorBytesMin && __builtin_cpu_supports("avx2");
+#else
+  return false;
+#endif
+}
+
+[[gnu::noinline]] std::uint64_t streamed_checksum(std::span<const SharedBytes> pieces,
+                                                  std::uint64_t seed) {
+  std::vector<iovec> parts;
+  parts.reserve(pieces.size());
+  std::size_t size = 0;
+  for (const SharedBytes& piece : pieces) {
+    parts.push_back({const_cast<char*>(piece.data()), piece.size()});
+    size += piece.size();
+  }
+  if (prefers_avx2(size)) return checksum_avx2(parts.data(), parts.size(), seed);
+  const std::unique_ptr<XXH3_state_t, XXH_errorcode (*)(XXH3_state_t*)> state(XXH3_createState(),
+                                                                              XXH3_freeState);
+  ENSURE(state != nullptr, "there is memory for the state of a checksum");
+  XXH3_64bits_reset_withSeed(state.get(), seed);
+  for (const iovec& part : parts) XXH3_64bits_update(state.get(), part.iov_base, part.iov_len);
+  return XXH3_64bits_digest(state.get());
+}
+
 }  // namespace
 
 std::uint64_t checksum(ByteView bytes, std::uint64_t seed) {
-#ifdef __x86_64__
-  constexpr std::size_t kVectorBytesMin = 16'384;  // The vector units take a while to wake up.
-  if (bytes.size() >= kVectorBytesMin && __builtin_cpu_supports("avx2"))
-    return checksum_avx2(bytes.data(), bytes.size(), seed);
-#endif
+  if (prefers_avx2(bytes.size())) return checksum_avx2(bytes.data(), bytes.size(), seed);
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
+}
+
+std::uint64_t checksum_of_pieces(std::span<const SharedBytes> pieces, std::uint64_t seed) {
+  return pieces.size() == 1 ? checksum(pieces.front(), seed) : streamed_checksum(pieces, seed);
 }
 
 std::uint16_t internet_checksum(ByteView bytes) {

@@ -2,13 +2,17 @@
 // not resist deliberate collisions. Any thread.
 #pragma once
 
+#include "base/shared_bytes.hpp"
 #include "base/wire.hpp"
 
 #include <cstdint>
+#include <span>
 
 namespace tandemq {
 
 std::uint64_t checksum(ByteView bytes, std::uint64_t seed = 0);
+// Returns the checksum that the pieces would have if they were joined.
+std::uint64_t checksum_of_pieces(std::span<const SharedBytes> pieces, std::uint64_t seed);
 
 // Returns the checksum of ICMP and TCP instead: the ones' complement of the sum of all 16-bit words
 // (RFC 1071). The size must be even.

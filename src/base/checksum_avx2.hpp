@@ -7,9 +7,12 @@
 #include <cstddef>
 #include <cstdint>
 
+#include <sys/uio.h>
+
 namespace tandemq {
 
-// Returns the same value as checksum(). On x86-64, the processor must have AVX2.
+// Return the same values as checksum(). On x86-64, the processor must have AVX2.
 std::uint64_t checksum_avx2(const char* bytes, std::size_t size, std::uint64_t seed);
+std::uint64_t checksum_avx2(const iovec* pieces, std::size_t count, std::uint64_t seed);
 
 }  // namespace tandemq

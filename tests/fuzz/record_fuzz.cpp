@@ -31,7 +31,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   RecordDraft draft;
   for (const Mutation& mutation : opened->mutations) draft.add(mutation);
   const Record again = draft.seal(previous, {1, 2}, Instant{3});
-  const auto reopened = open_record(again.bytes, previous);
+  const auto reopened = open_record(again.bytes.joined(), previous);
   ENSURE(reopened && reopened->mutations.size() == opened->mutations.size(),
          "what was read can be written and read again");
   return 0;

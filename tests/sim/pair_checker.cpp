@@ -66,7 +66,7 @@ void PairChecker::sealed(NodeIndex node, const Record& record, const NodeState& 
     find("term " + std::to_string(at.term.counter) + " has two leaders");
   if (file.term_seen < at.term)
     find(who(node) + " seals in a term that its node.state does not know");
-  const auto opened = open_record(record.bytes);
+  const auto opened = open_record(record.bytes.joined());
   if (!opened) return find(who(node) + " seals what nobody can read");
   Known known;
   known.chain = at.chain;

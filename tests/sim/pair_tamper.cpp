@@ -25,7 +25,7 @@ void lose_incoming(SnapshotRows& rows) {
 
 void PairNode::apply_twice(const Record& record) {
   State& state = life_->state;
-  const auto opened = open_record(record.bytes);
+  const auto opened = open_record(record.bytes.joined());
   for (const Mutation& mutation : opened->mutations) {
     if (!state.validation_error(mutation).empty()) continue;
     return state.apply(mutation);
@@ -34,7 +34,7 @@ void PairNode::apply_twice(const Record& record) {
 
 // Corrupts the record's bytes but keeps its position.
 void PairNode::tamper_record(Record& record) {
-  std::string bytes(record.bytes);
+  std::string bytes(record.bytes.joined());
   bytes.back() = static_cast<char>(bytes.back() ^ 1);
   record.bytes = std::move(bytes);
 }

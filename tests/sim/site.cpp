@@ -57,7 +57,7 @@ void Site::lead(Instant now) {
   state_ = std::make_unique<State>();
   Position position;
   for (const Record& record : records_) {
-    const auto opened = open_record(record.bytes, position);
+    const auto opened = open_record(record.bytes.joined(), position);
     ENSURE(opened.has_value(), "the log is whole");
     for (const Mutation& mutation : opened->mutations) state_->apply(mutation);
     position = opened->position;

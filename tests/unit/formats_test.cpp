@@ -82,7 +82,7 @@ void read_sample(int format, MemoryStore& store, std::uint64_t& digest) {
     } else {
       Record record;
       record.bytes = *decode_base64(first);
-      const auto opened = open_record(record.bytes);
+      const auto opened = open_record(record.bytes.joined());
       REQUIRE(opened.has_value());
       record.position = opened->position;
       store.append({&record, 1});

@@ -184,7 +184,7 @@ void Standby::on(Records&& records) {
 bool Standby::may_defer(const Records& records) const {
   if (!in_sync_ || now_ - steady_since_ < kSteadyTime) return false;
   std::size_t bytes = replay_.deferred_bytes();
-  for (const SharedBytes& record : records.records) bytes += record.size();
+  for (const RecordBytes& record : records.records) bytes += record.size();
   return bytes <= kDeferredBytesMax;
 }
 

@@ -22,13 +22,22 @@ void write_message(Writer& writer, const Message& message) {
 }
 
 void write_message(StagedWriter& writer, const Message& message) {
+  write_before_payload(writer, message);
+  writer.bytes(message.payload);
+  write_after_payload(writer, message);
+}
+
+void write_before_payload(StagedWriter& writer, const Message& message) {
   writer.varint(number(message.id));
   writer.u8(static_cast<std::uint8_t>(static_cast<unsigned>(message.qos) |
                                       (message.retain ? kRetain : 0U) | (message.via ? kVia : 0U)));
   write_instant(writer, message.published_at);
   write_instant(writer, message.expires_at);
   writer.varint_bytes(message.topic);
-  writer.varint_bytes(message.payload);
+  writer.varint(message.payload.size());
+}
+
+void write_after_payload(StagedWriter& writer, const Message& message) {
   writer.varint_bytes(message.forwarded);
   writer.varint_bytes(message.publisher);
   if (message.via) writer.varint_bytes(*message.via);

@@ -83,6 +83,9 @@ class StagedWriter;
 
 void write_message(Writer& writer, const Message& message);
 void write_message(StagedWriter& writer, const Message& message);
+// Write the bytes of write_message() that precede and follow those of the payload.
+void write_before_payload(StagedWriter& writer, const Message& message);
+void write_after_payload(StagedWriter& writer, const Message& message);
 // Read a message. Check reader.ok() afterwards.
 MessageView read_message_view(Reader& reader);
 Message read_message(Reader& reader);

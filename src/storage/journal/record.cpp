@@ -2,6 +2,7 @@
 
 #include "base/checksum.hpp"
 #include "base/fmt.hpp"
+#include "storage/journal/wire_fields.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -35,32 +36,59 @@ Result<OpenedRecord> read_all(RecordReader reader) {
 
 }  // namespace
 
+std::size_t RecordBytes::size_of_pieces() const {
+  std::size_t size = 0;
+  for (const SharedBytes& piece : *pieces_) size += piece.size();
+  return size;
+}
+
+SharedBytes RecordBytes::joined() const {
+  if (!pieces_) return whole_;
+  std::string whole;
+  whole.reserve(size());
+  for (const SharedBytes& piece : *pieces_) whole.append(piece);
+  return whole;
+}
+
 void RecordDraft::add(const Mutation& mutation) {
   ++count_;
   const auto* const stored = std::get_if<MessageStored>(&mutation);
   if (stored != nullptr && stored->message->payload.size() >= kLargeRecordBytes)
-    return defer(stored->message);
+    return add_large(mutation, stored->message);
   Writer writer(bytes_);
   write_mutation(writer, mutation);
 }
 
-[[gnu::noinline]] void RecordDraft::defer(const MessageRef& message) {
-  constexpr std::size_t kNumberFieldsBytes = 64;  // The kind, id, flags, times and lengths.
-  deferred_.push_back({bytes_.size(), message});
-  deferred_bytes_ += kNumberFieldsBytes + message->size() + message->publisher.size() +
-                     (message->via ? message->via->size() : 0);
+[[gnu::noinline]] void RecordDraft::add_large(const Mutation& mutation, const MessageRef& message) {
+  Writer writer(bytes_);
+  StagedWriter staged(writer);
+  staged.u8(static_cast<std::uint8_t>(mutation_kind(mutation.index())));
+  write_before_payload(staged, *message);
+  staged.flush();
+  payloads_.push_back({bytes_.size(), {message, message->payload}});
+  payload_bytes_ += message->payload.size();
+  write_after_payload(staged, *message);
 }
 
-void RecordDraft::write_with_deferred(Writer& writer) {
-  std::size_t begin = kHeadBytes;
-  for (DeferredMessage& one : deferred_) {
-    writer.bytes(ByteView(bytes_).substr(begin, one.offset - begin));
-    write_mutation(writer, MessageStored{std::move(one.message)});
-    begin = one.offset;
+void RecordDraft::splice_payloads(const SharedBytes& rest, std::size_t shift, std::uint64_t seed,
+                                  Record& record) {
+  std::vector<SharedBytes> pieces;
+  pieces.reserve(2 * payloads_.size() + 2);
+  std::size_t begin = 0;
+  for (LargePayload& payload : payloads_) {
+    const std::size_t end = payload.offset + shift;
+    pieces.emplace_back(rest.owner(), ByteView(rest).substr(begin, end - begin));
+    pieces.push_back(std::move(payload.bytes));
+    begin = end;
   }
-  writer.bytes(ByteView(bytes_).substr(begin));
-  deferred_.clear();
-  deferred_bytes_ = 0;
+  pieces.emplace_back(rest.owner(), ByteView(rest).substr(begin));
+  payloads_.clear();
+  payload_bytes_ = 0;
+  record.position.chain = checksum_of_pieces(pieces, seed);
+  std::string sum;
+  Writer(sum).u64(record.position.chain);
+  pieces.emplace_back(std::move(sum));
+  record.bytes = RecordBytes(std::move(pieces));
 }
 
 Record RecordDraft::seal(const Position& previous, Term term, Instant at) {
@@ -69,8 +97,8 @@ Record RecordDraft::seal(const Position& previous, Term term, Instant at) {
   std::string bytes;
   const std::size_t room = bytes_.size() + 2 * kChecksumSize;  // Also for a longer count.
   const bool is_large = room >= kLargeRecordBytes;
-  const bool takes_buffer = is_large && deferred_.empty() && 2 * room >= bytes_.capacity();
-  bytes.reserve(takes_buffer ? room + room / 16 : room + deferred_bytes_);
+  const bool takes_buffer = is_large && 2 * room >= bytes_.capacity();
+  bytes.reserve(takes_buffer ? room + room / 16 : room);
   Writer writer(bytes);
   writer.u8(kRecordFormat);
   writer.u64(term.counter);
@@ -79,16 +107,19 @@ Record RecordDraft::seal(const Position& previous, Term term, Instant at) {
   writer.u64(previous.chain);
   writer.u64(static_cast<std::uint64_t>(at.ms));
   writer.varint(count_);
+  const std::size_t shift = bytes.size() - kHeadBytes;
   if (takes_buffer) {
     bytes_.replace(0, kHeadBytes, bytes).swap(bytes);
-  } else if (deferred_.empty()) {
-    writer.bytes(ByteView(bytes_).substr(kHeadBytes));
   } else {
-    write_with_deferred(writer);
+    writer.bytes(ByteView(bytes_).substr(kHeadBytes));
   }
-  record.position.chain = checksum(bytes, previous.chain);
-  writer.u64(record.position.chain);
-  record.bytes = std::move(bytes);
+  if (payloads_.empty()) {
+    record.position.chain = checksum(bytes, previous.chain);
+    writer.u64(record.position.chain);
+    record.bytes = std::move(bytes);
+  } else {
+    splice_payloads(std::move(bytes), shift, previous.chain, record);
+  }
   bytes_.resize(kHeadBytes);
   if (is_large && !takes_buffer) bytes_.shrink_to_fit();  // Otherwise no later record would fit it.
   count_ = 0;

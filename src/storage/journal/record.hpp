@@ -15,6 +15,8 @@
 #include "storage/journal/term.hpp"
 
 #include <cstdint>
+#include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,40 +33,67 @@ struct Position {
   bool operator==(const Position&) const = default;
 };
 
+// The bytes of a record. They are in one piece, except in a newly sealed record with large
+// payloads: each of those stays in its message, from where it goes to the disk and to the standby.
+// Immutable; any thread.
+class RecordBytes {
+ public:
+  RecordBytes() = default;
+  RecordBytes(SharedBytes whole) : whole_(std::move(whole)) {}
+  RecordBytes(std::string whole) : whole_(std::move(whole)) {}
+  RecordBytes(const char* whole) : whole_(whole) {}
+  explicit RecordBytes(std::vector<SharedBytes> pieces)
+      : pieces_(std::make_shared<const std::vector<SharedBytes>>(std::move(pieces))) {}
+
+  [[nodiscard]] std::span<const SharedBytes> pieces() const {
+    return pieces_ ? std::span(*pieces_) : std::span(&whole_, 1);
+  }
+  [[nodiscard]] std::size_t size() const { return pieces_ ? size_of_pieces() : whole_.size(); }
+  [[nodiscard]] SharedBytes joined() const;  // Copies the bytes if they are in several pieces.
+  bool operator==(const RecordBytes& other) const { return joined() == other.joined(); }
+
+ private:
+  [[nodiscard]] std::size_t size_of_pieces() const;
+
+  SharedBytes whole_;
+  std::shared_ptr<const std::vector<SharedBytes>> pieces_;  // Null if whole_ has the bytes.
+};
+
 struct Record {
   Position position;
-  SharedBytes bytes;
+  RecordBytes bytes;
 };
 
 // Collects the mutations of a batch as bytes. A large record takes over the buffer, and a small one
-// gets a copy. Large messages are encoded only by seal(), which knows the size of the record, so
-// that their payloads are copied once.
+// gets a copy. Large payloads are never copied.
 class RecordDraft {
  public:
   void add(const Mutation& mutation);
   [[nodiscard]] bool empty() const { return count_ == 0; }
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  // Returns the size of the mutations in bytes, or slightly more if there are large messages.
-  [[nodiscard]] std::size_t size() const { return bytes_.size() - kHeadBytes + deferred_bytes_; }
+  // Returns the size of the mutations in bytes.
+  [[nodiscard]] std::size_t size() const { return bytes_.size() - kHeadBytes + payload_bytes_; }
   // Returns the added mutations as the record that follows `previous`, and empties the draft.
   Record seal(const Position& previous, Term term, Instant at);
 
  private:
   static constexpr std::size_t kHeadBytes = 42;  // With a count of one byte.
 
-  struct DeferredMessage {
-    std::size_t offset = 0;  // The place of the MessageStored in bytes_.
-    MessageRef message;
+  struct LargePayload {
+    std::size_t offset = 0;  // Its place in bytes_, which lacks it.
+    SharedBytes bytes;
   };
 
-  void defer(const MessageRef& message);
-  // Writes all mutations in their order, and releases the deferred messages.
-  void write_with_deferred(Writer& writer);
+  void add_large(const Mutation& mutation, const MessageRef& message);
+  // Puts the large payloads into `rest`, which is bytes_ with a head that is `shift` bytes longer.
+  // Adds the checksum, and sets it in `record` together with the bytes.
+  void splice_payloads(const SharedBytes& rest, std::size_t shift, std::uint64_t seed,
+                       Record& record);
 
   std::string bytes_ = std::string(kHeadBytes, '\0');  // Room for the head, then the mutations.
   std::uint64_t count_ = 0;
-  std::vector<DeferredMessage> deferred_;
-  std::size_t deferred_bytes_ = 0;  // At least the encoded size of deferred_.
+  std::vector<LargePayload> payloads_;
+  std::size_t payload_bytes_ = 0;  // The total size of payloads_.
 };
 
 // A decoded record.

@@ -14,6 +14,10 @@ std::uint64_t number_of(Instant at) {
 void StagedWriter::varint_bytes(ByteView value) {
   if (value.empty()) return u8(0);
   varint(value.size());
+  bytes(value);
+}
+
+void StagedWriter::bytes(ByteView value) {
   make_room(value.size());
   if (value.size() > staged_.size()) return out_.bytes(value);
   std::memcpy(staged_.data() + size_, value.data(), value.size());

@@ -31,7 +31,9 @@ class StagedWriter {
     size_ = size;
     put(value);
   }
+  void bytes(ByteView value);
   void varint_bytes(ByteView value);
+  void flush();  // Passes the staged bytes on, as the destructor does.
 
  private:
   static constexpr std::size_t kVarintMax = 10;
@@ -40,7 +42,6 @@ class StagedWriter {
     if (size_ + size > staged_.size()) flush();
   }
   void put(std::uint64_t byte) { staged_[size_++] = static_cast<char>(byte); }
-  void flush();
 
   Writer& out_;
   std::size_t size_ = 0;

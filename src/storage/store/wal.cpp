@@ -132,7 +132,7 @@ void Wal::append(std::span<const Record> records) {
     const std::size_t begin = headers_.size();
     put_record_header(headers_, salt, offset + bytes, next, record.bytes);
     add_part(headers_.data() + begin, headers_.size() - begin);
-    add_part(record.bytes.data(), record.bytes.size());
+    for (const SharedBytes& piece : record.bytes.pieces()) add_part(piece.data(), piece.size());
     sizes_.add(next + 1, record.bytes.size() + (next == first ? padding_.size() : 0));
     ++next;
   }

@@ -20,9 +20,13 @@ constexpr std::uint64_t kSegmentReadBytes = 256U << 10U;
 constexpr std::uint64_t kBlockBytes = 4'096;  // The unit in which reads fail.
 constexpr char kUnreadableByte = '\x55';      // Not zero: an unreadable block must not look torn.
 
-std::uint32_t salted_checksum(ByteView bytes, std::uint64_t salt, std::uint64_t offset, Lsn lsn) {
+std::uint64_t seed_at(std::uint64_t salt, std::uint64_t offset, Lsn lsn) {
   constexpr std::uint64_t kSpread = 0x9E3779B97F4A7C15;  // So that offset and lsn cannot cancel.
-  return static_cast<std::uint32_t>(checksum(bytes, salt + offset * kSpread + lsn));
+  return salt + offset * kSpread + lsn;
+}
+
+std::uint32_t salted_checksum(ByteView bytes, std::uint64_t salt, std::uint64_t offset, Lsn lsn) {
+  return static_cast<std::uint32_t>(checksum(bytes, seed_at(salt, offset, lsn)));
 }
 
 }  // namespace
@@ -50,10 +54,11 @@ void put_group_header(std::string& out, std::uint64_t salt, std::uint64_t offset
 }
 
 void put_record_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn lsn,
-                       ByteView bytes) {
+                       const RecordBytes& bytes) {
   Writer writer(out);
   writer.u32(static_cast<std::uint32_t>(bytes.size()));
-  writer.u32(salted_checksum(bytes, salt, offset, lsn));
+  writer.u32(
+      static_cast<std::uint32_t>(checksum_of_pieces(bytes.pieces(), seed_at(salt, offset, lsn))));
 }
 
 std::string stale_sector_sums(ByteView sectors) {

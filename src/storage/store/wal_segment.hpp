@@ -56,7 +56,7 @@ void put_group_header(std::string& out, std::uint64_t salt, std::uint64_t offset
                       Lsn synced);
 // Appends a record's size and checksum to `out`. `offset` is their position in the segment.
 void put_record_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn lsn,
-                       ByteView bytes);
+                       const RecordBytes& bytes);
 
 // Returns a u32 checksum for each sector of a file that is about to be recycled.
 std::string stale_sector_sums(ByteView sectors);

@@ -1,7 +1,9 @@
 #include "base/checksum.hpp"
 
+#include <random>
 #include <set>
 #include <string>
+#include <vector>
 
 #include <doctest/doctest.h>
 #include <xxhash.h>
@@ -35,6 +37,24 @@ TEST_CASE("the checksum of a large input is that of the library, whatever the pr
   for (std::uint64_t seed = 0; text.size() < 70'000; ++seed) {
     for (int i = 0; i < 997; ++i) text.push_back(static_cast<char>(text.size() * seed >> 3U));
     CHECK(checksum(text, seed % 3) == XXH3_64bits_withSeed(text.data(), text.size(), seed % 3));
+  }
+}
+
+TEST_CASE("the checksum of pieces is that of the whole, wherever it is cut") {
+  std::mt19937_64 random(1);
+  for (int round = 0; round < 300; ++round) {
+    std::string whole;
+    std::vector<SharedBytes> pieces;
+    for (std::uint64_t left = random() % 6; left > 0; --left) {
+      // XXH3 works in stripes of 64 bytes, buffers 256, and scrambles after 1,024.
+      std::string piece(
+          random() % 2 == 0 ? 64 * (random() % 34) : random() % 40'000 >> random() % 12, '\0');
+      for (char& byte : piece) byte = static_cast<char>(random());
+      whole += piece;
+      pieces.emplace_back(std::move(piece));
+    }
+    const std::uint64_t seed = round % 4 == 0 ? 0 : random();
+    CHECK(checksum_of_pieces(pieces, seed) == checksum(whole, seed));
   }
 }
 

@@ -41,7 +41,7 @@ TEST_CASE("records that arrive in the input space stay there, wherever the first
       rest.remove_prefix(piece.size());
     }
     REQUIRE(received.size() == first);
-    const char* const end = std::get<Records>(received.back()).records[1].data() + size;
+    const char* const end = std::get<Records>(received.back()).records[1].joined().data() + size;
     CHECK((space.data() < end && end <= space.data() + space.size()));
   }
   CHECK((received == sent));

@@ -22,7 +22,7 @@ void fill(SampleLog& log) {
 LogRescue rescue_of(const SampleLog& log, Lsn bad) {
   const auto read = [&log, bad](Lsn from, const std::function<bool(Lsn, ByteView)>& visit) {
     for (Lsn lsn = from; lsn <= log.records.size(); ++lsn)
-      if (lsn != bad && !visit(lsn, log.records[lsn - 1].bytes)) break;
+      if (lsn != bad && !visit(lsn, log.records[lsn - 1].bytes.joined())) break;
     return Result<void>();
   };
   return LogRescue({read, 1, bad == 8 ? Lsn{7} : Lsn{8}, bad != 0});

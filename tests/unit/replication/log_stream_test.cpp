@@ -19,7 +19,7 @@ constexpr std::size_t kMegabyte = 1U << 20U;
 std::uint64_t bytes_of(const std::vector<Records>& frames) {
   std::uint64_t bytes = 0;
   for (const Records& frame : frames)
-    for (const SharedBytes& record : frame.records) bytes += record.size();
+    for (const RecordBytes& record : frame.records) bytes += record.size();
   return bytes;
 }
 

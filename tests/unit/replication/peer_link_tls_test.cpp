@@ -198,8 +198,11 @@ TEST_CASE("large and small records in any order arrive intact, and all their byt
   std::vector<Frame> sent;
   while (sent.size() < 60) {
     Records frame;
-    for (auto count = random() % 4; count > 0; --count)
-      frame.records.emplace_back(tests::noise(random(), 1 + (random() % 300'000 >> random() % 8)));
+    for (auto count = random() % 4; count > 0; --count) {
+      const std::string bytes = tests::noise(random(), 1 + (random() % 300'000 >> random() % 8));
+      frame.records.push_back(random() % 2 == 0 ? bytes
+                                                : tests::cut_at_random(random(), bytes, 70'000));
+    }
     const Frame& last = sent.emplace_back(std::move(frame));
     random() % 2 == 0 ? nodes.dialler.link->send(last) : nodes.dialler.link->send_now({&last, 1});
   }

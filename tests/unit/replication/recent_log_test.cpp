@@ -31,7 +31,7 @@ TEST_CASE("recent records are read from any of them on, about as many bytes as w
   CHECK(log.end().lsn == 8);
   CHECK(log.read(6, 50).size() == 2);
   CHECK(log.read(6, 51).size() == 3);
-  CHECK(log.read(6, 1) == std::vector<SharedBytes>{std::string(20, 'r')});
+  CHECK(log.read(6, 1) == std::vector<RecordBytes>{std::string(20, 'r')});
   CHECK(log.read(4, 100).empty());
   CHECK(log.read(9, 100).empty());
   CHECK(log.appended_at(7) == Instant{30});

@@ -35,8 +35,8 @@ TermHistory SampleLog::history(Lsn lsn) const {
   return history;
 }
 
-std::vector<SharedBytes> SampleLog::bytes(Lsn first, Lsn last) const {
-  std::vector<SharedBytes> bytes;
+std::vector<RecordBytes> SampleLog::bytes(Lsn first, Lsn last) const {
+  std::vector<RecordBytes> bytes;
   for (Lsn lsn = first; lsn <= last; ++lsn) bytes.push_back(records[lsn - 1].bytes);
   return bytes;
 }

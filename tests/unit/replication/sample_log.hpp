@@ -25,7 +25,7 @@ class SampleLog {
   [[nodiscard]] Position position(Lsn lsn) const;
   [[nodiscard]] Position end() const { return position(records.size()); }
   [[nodiscard]] TermHistory history(Lsn lsn) const;  // The history after that record.
-  [[nodiscard]] std::vector<SharedBytes> bytes(Lsn first, Lsn last) const;
+  [[nodiscard]] std::vector<RecordBytes> bytes(Lsn first, Lsn last) const;
   [[nodiscard]] Records frame(Lsn first, Lsn last, Lsn committed = 0) const;
 
   State state;

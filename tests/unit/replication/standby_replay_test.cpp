@@ -104,7 +104,7 @@ TEST_CASE("a record of another chain is refused") {
 TEST_CASE("a damaged record is refused, and those before it are taken") {
   Pair pair;
   Records frame = pair.log.frame(1, 3, 3);
-  std::string damaged(frame.records[2]);
+  std::string damaged(frame.records[2].joined());
   damaged[30] = static_cast<char>(damaged[30] ^ 1);
   frame.records[2] = damaged;
   CHECK_FALSE(pair.follower.receive(std::move(frame)).has_value());

@@ -47,7 +47,8 @@ Explained explain(Fixture& fixture, const std::string& client_id, const std::str
          context.telemetry.history.page(snapshot.cursor, 3, fixture.primary().effects().next_lsn))
       ring.push_back(std::move(row));
   LogTrail trail(client_id, snapshot.session_id, 1'000);
-  for (const Record& record : fixture.records()) trail.add_record(*open_record(record.bytes));
+  for (const Record& record : fixture.records())
+    trail.add_record(*open_record(record.bytes.joined()));
   auto entries = recorded(fixture, timeline::Kind::connected, timeline::Kind::disconnected,
                           timeline::Kind::refused, timeline::Kind::denied, timeline::Kind::dropped);
   std::erase_if(entries, [&](const timeline::Entry& entry) { return entry.subject != client_id; });

@@ -241,7 +241,7 @@ TEST_CASE("the first record of a primary begins its term, and no other does") {
   REQUIRE(record.has_value());
   CHECK(record->position.term == Term{2, 7});
   CHECK(record->position.lsn == last.lsn + 1);
-  const auto opened = open_record(record->bytes, last);
+  const auto opened = open_record(record->bytes.joined(), last);
   REQUIRE(opened.has_value());
   const auto* begin = std::get_if<TermStart>(&opened->mutations.front());
   REQUIRE(begin != nullptr);

@@ -3,7 +3,7 @@
 namespace tandemq {
 
 void Replica::take(const Record& record) {
-  const auto opened = open_record(record.bytes, position_);
+  const auto opened = open_record(record.bytes.joined(), position_);
   if (!opened) {
     errors_.push_back(opened.error().text);
     return;

@@ -17,7 +17,7 @@ StandbyFixture::StandbyFixture(ReplicationMode mode) {
   log.begin_term({2, 1});
   log.add({stored(2, "t"), queued(kAnn, 2, 1)});
   for (Lsn lsn = 1; lsn <= 3; ++lsn) {
-    const auto record = open_record(log.records[lsn - 1].bytes);
+    const auto record = open_record(log.records[lsn - 1].bytes.joined());
     for (const Mutation& mutation : record->mutations) state.apply(mutation);
   }
   config.replication.timeout = 2'000ms;

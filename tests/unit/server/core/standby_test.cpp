@@ -503,7 +503,7 @@ TEST_CASE("a damaged record in a steady stream is not written") {
   SteadyStandby node;
   node.write();
   const Record record = node.log.add_idle();
-  std::string damaged{ByteView(record.bytes)};
+  std::string damaged(record.bytes.joined());
   damaged[damaged.size() / 2] ^= 1;
   node.send({record.position, SharedBytes(std::move(damaged))});
   CHECK(node.standby->take_records().empty());

@@ -1,8 +1,10 @@
 #include "storage/journal/record.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <random>
 #include <string>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -25,7 +27,7 @@ Record record_of(const Position& previous, const std::string& topic) {
 TEST_CASE("a record opens behind its predecessor with the mutations that were put in") {
   const Record record = record_of({}, "t");
   CHECK(record.position.lsn == 1);
-  const auto opened = open_record(record.bytes, {});
+  const auto opened = open_record(record.bytes.joined(), {});
   REQUIRE(opened.has_value());
   CHECK(opened->position == record.position);
   CHECK(opened->position.term == kTerm);
@@ -41,7 +43,8 @@ TEST_CASE("a draft is empty again after it was sealed") {
   const Record first = draft.seal({}, kTerm, kAt);
   CHECK(draft.empty());
   draft.add(WillCleared{"b"});
-  const auto second = open_record(draft.seal(first.position, kTerm, kAt).bytes, first.position);
+  const auto second =
+      open_record(draft.seal(first.position, kTerm, kAt).bytes.joined(), first.position);
   REQUIRE(second.has_value());
   CHECK(second->mutations.size() == 1);
 }
@@ -50,27 +53,27 @@ TEST_CASE("a record does not open in another place of the log, or behind another
   const Record first = record_of({}, "a");
   const Record other = record_of({}, "b");
   const Record second = record_of(first.position, "c");
-  CHECK(open_record(second.bytes, first.position).has_value());
-  CHECK_FALSE(open_record(second.bytes, {}).has_value());
-  CHECK_FALSE(open_record(second.bytes, other.position).has_value());
-  CHECK_FALSE(open_record(first.bytes, first.position).has_value());
+  CHECK(open_record(second.bytes.joined(), first.position).has_value());
+  CHECK_FALSE(open_record(second.bytes.joined(), {}).has_value());
+  CHECK_FALSE(open_record(second.bytes.joined(), other.position).has_value());
+  CHECK_FALSE(open_record(first.bytes.joined(), first.position).has_value());
 }
 
 TEST_CASE("any byte changed, left out or added is found") {
   const Record record = record_of({}, "topic");
   for (std::size_t i = 0; i < record.bytes.size(); ++i) {
-    std::string damaged(record.bytes);
+    std::string damaged(record.bytes.joined());
     damaged[i] = static_cast<char>(damaged[i] ^ 0x10);
     const auto opened = open_record(damaged, {});
     INFO("byte ", i);
     CHECK_FALSE(opened.has_value());
-    CHECK_FALSE(open_record(std::string(record.bytes).substr(0, i), {}).has_value());
+    CHECK_FALSE(open_record(std::string(record.bytes.joined()).substr(0, i), {}).has_value());
   }
-  CHECK_FALSE(open_record(std::string(record.bytes) + "x", {}).has_value());
+  CHECK_FALSE(open_record(std::string(record.bytes.joined()) + "x", {}).has_value());
 }
 
 TEST_CASE("the error says which record and what is wrong with it") {
-  std::string unknown(record_of({}, "t").bytes);
+  std::string unknown(record_of({}, "t").bytes.joined());
   unknown[0] = 9;
   CHECK(open_record(unknown, {}).error().text ==
         "record 1: format 9 is not supported, only format 2");
@@ -87,9 +90,9 @@ TEST_CASE("one draft seals records of any size and count, and none keeps much un
     for (std::size_t i = 0; i < count; ++i) draft.add(RetainedCleared{topic});
     const Record record = draft.seal(previous, kTerm, kAt);
     CHECK(draft.size() == 0);
-    CHECK(static_cast<const std::string*>(record.bytes.owner().get())->capacity() <=
+    CHECK(static_cast<const std::string*>(record.bytes.joined().owner().get())->capacity() <=
           2 * record.bytes.size() + 64);
-    const auto opened = open_record(record.bytes, previous);
+    const auto opened = open_record(record.bytes.joined(), previous);
     REQUIRE(opened.has_value());
     REQUIRE(opened->mutations.size() == count);
     CHECK((std::get<RetainedCleared>(opened->mutations.back()).topic == topic));
@@ -97,7 +100,7 @@ TEST_CASE("one draft seals records of any size and count, and none keeps much un
   }
 }
 
-TEST_CASE("large messages keep their place among the mutations, and their record never grows") {
+TEST_CASE("large messages keep their place among the mutations, and no large payload is copied") {
   std::mt19937 random(2);
   RecordDraft draft;
   for (int round = 0; round < 100; ++round) {
@@ -107,6 +110,7 @@ TEST_CASE("large messages keep their place among the mutations, and their record
       draft.add(mutation);
       write_mutation(writer, mutation);
     };
+    std::vector<const char*> large;
     const std::size_t count = 1 + random() % 5;
     for (std::size_t i = 0; i < count; ++i) {
       if (random() % 2 == 0) add_both(RetainedCleared{std::string(1 + random() % 20'000, 't')});
@@ -117,17 +121,23 @@ TEST_CASE("large messages keep their place among the mutations, and their record
       message->payload.assign(i == 0 ? 65'536 : random() % 40'000, static_cast<char>('a' + i));
       message->publisher.assign(random() % 300, 'p');
       if (random() % 2 == 0) message->via = std::make_shared<const std::string>(200U, 'v');
+      if (message->payload.size() >= 16'384) large.push_back(message->payload.data());
       add_both(MessageStored{message});
     }
+    const std::size_t extra = random() % 2 * 200;  // The count then takes a second byte.
+    for (std::size_t i = 0; i < extra; ++i) add_both(WillCleared{"x"});
     if (random() % 2 == 0) add_both(WillCleared{"w"});
-    CHECK(draft.size() >= expected.size());
+    CHECK(draft.size() == expected.size());
     const Record record = draft.seal({}, kTerm, kAt);
     CHECK(draft.size() == 0);
-    CHECK(RecordReader::open(record.bytes).has_value());
-    const ByteView sealed = record.bytes;
-    // The head has 42 bytes, and the checksum 8.
-    CHECK(sealed.substr(42, sealed.size() - 50).compare(expected) == 0);
-    CHECK(static_cast<const std::string*>(record.bytes.owner().get())->capacity() <=
-          sealed.size() + 64 * (count + 1));
+    const SharedBytes sealed = record.bytes.joined();
+    CHECK(sealed.size() == record.bytes.size());
+    const auto opened = RecordReader::open(sealed);
+    REQUIRE(opened.has_value());
+    CHECK(opened->head().position == record.position);
+    const std::size_t head = extra == 0 ? 42 : 43;  // The checksum has 8 bytes.
+    CHECK(ByteView(sealed).substr(head, sealed.size() - head - 8).compare(expected) == 0);
+    for (const char* payload : large)
+      CHECK(std::ranges::count(record.bytes.pieces(), payload, &SharedBytes::data) == 1);
   }
 }

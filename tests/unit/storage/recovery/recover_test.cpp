@@ -280,7 +280,7 @@ TEST_CASE("a record of another format is distinguished from damage") {
   RecordDraft draft;
   draft.add(WillCleared{"x"});
   Record record = draft.seal(sample.history.position, Term{1, 0}, Instant{1'000});
-  std::string bytes(record.bytes);
+  std::string bytes(record.bytes.joined());
   SUBCASE("an older format") {
     bytes[0] = kRecordFormat - 1;
   }

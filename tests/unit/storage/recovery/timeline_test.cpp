@@ -62,7 +62,7 @@ struct Timelines {
   [[nodiscard]] bool fails_with(const char* text) const {
     return error.find(text) != std::string::npos;
   }
-  static Instant time_of(const Record& record) { return open_record(record.bytes)->at; }
+  static Instant time_of(const Record& record) { return open_record(record.bytes.joined())->at; }
 
   TempDirectory directory;
   std::uint64_t segment_bytes = 1;  // One record in each segment.

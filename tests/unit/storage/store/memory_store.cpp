@@ -56,7 +56,7 @@ void MemoryStore::append(std::span<const Record> records) {
   if (last_lsn_ == 0) last_lsn_ = records.front().position.lsn - 1;
   for (const Record& record : records) {
     ENSURE(record.position.lsn == last_lsn_ + 1, "the log has no gap");
-    records_.emplace_back(record.bytes);
+    records_.emplace_back(record.bytes.joined());
     bytes_ += record.bytes.size();
     last_lsn_ = record.position.lsn;
   }

@@ -52,6 +52,14 @@ std::string noise(std::uint64_t seed, std::size_t size) {
   return bytes;
 }
 
+RecordBytes cut_at_random(std::uint64_t seed, ByteView bytes, std::size_t piece_max) {
+  std::mt19937_64 random(seed);
+  std::vector<SharedBytes> pieces;
+  for (; !bytes.empty(); bytes.remove_prefix(pieces.back().size()))
+    pieces.emplace_back(std::string(bytes.substr(0, 1 + random() % piece_max)));
+  return RecordBytes(std::move(pieces));
+}
+
 LogContent log_of(const Store& store) {
   LogContent content;
   const Result<void> read = store.read(store.first_lsn(), [&](Lsn lsn, ByteView bytes) {

@@ -33,6 +33,8 @@ Record record_of(Lsn lsn, std::string bytes);
 void append(Store& store, Lsn lsn, std::string bytes);
 // `size` bytes that no compression shortens and that differ from seed to seed.
 std::string noise(std::uint64_t seed, std::size_t size);
+// Returns the bytes in pieces of 1 to `piece_max` bytes, whose sizes depend only on the seed.
+RecordBytes cut_at_random(std::uint64_t seed, ByteView bytes, std::size_t piece_max);
 
 // These expect every read to succeed.
 LogContent log_of(const Store& store);

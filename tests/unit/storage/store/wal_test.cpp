@@ -264,6 +264,21 @@ TEST_CASE("small groups do not change the size of the file, and a crash among th
   CHECK(content_of(*log).size() == 60 - lost);
 }
 
+TEST_CASE("a record in pieces is read back whole, even with more pieces than one write takes") {
+  const TempDirectory directory;
+  LogContent expected;
+  {
+    const auto log = opened(directory.path());
+    for (Lsn lsn = 1; lsn <= 12; ++lsn) {
+      const std::string& bytes = expected.emplace_back(lsn, noise(lsn, lsn * 5'000)).second;
+      Record record = record_of(lsn, "");
+      record.bytes = tests::cut_at_random(lsn, bytes, lsn % 2 == 0 ? 20 : 20'000);
+      log->append({&record, 1});
+    }
+  }
+  CHECK((content_of(*opened(directory.path())) == expected));
+}
+
 TEST_CASE("large groups allocate space ahead, but not beyond 1 MB or the end of the segment") {
   constexpr std::int64_t kGroupBytes = 100'000;
   constexpr std::int64_t kSlackBytes = 70'000;  // For the rounding to blocks.
