@@ -56,14 +56,14 @@ function publish(sockets) {
 function cpuSeconds(pid) {
   const ns = readdirSync(`/proc/${pid}/task`).map((thread) => (
     Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1').split(' ')[0])));
-  return ns.reduce((sum, one) => sum + one, 0) / 1e9;
+  return ns.reduce((sum, threadNs) => sum + threadNs, 0) / 1e9;
 }
 
 const callgrind = (pid, ...words) => promisify(execFile)('callgrind_control', [...words, String(pid)]);
 
 async function instructions(pid) {
   const ofThreads = (await callgrind(pid, '-e')).stdout.matchAll(/^\s*Th\s*\d+\s+([\d,]+)/gm);
-  return [...ofThreads].reduce((sum, [, one]) => sum + Number(one.replaceAll(',', '')), 0);
+  return [...ofThreads].reduce((sum, [, count]) => sum + Number(count.replaceAll(',', '')), 0);
 }
 
 // Instructions or microseconds of CPU for each message. Callgrind counts only meanwhile.
@@ -102,7 +102,7 @@ const scrollTo = (page, level, name) => page.evaluate(async ([depth, text]) => {
     tree.scrollTop = top;
     for (let frame = 0; frame < 2; ++frame) await new Promise(requestAnimationFrame);
     const row = [...tree.querySelectorAll(`[aria-level="${depth}"]`)]
-      .find((one) => one.querySelector('.tree-name')?.textContent === text);
+      .find((item) => item.querySelector('.tree-name')?.textContent === text);
     if (!row) continue;
     tree.scrollTop = row.offsetTop;
     return;
@@ -112,9 +112,9 @@ const scrollTo = (page, level, name) => page.evaluate(async ([depth, text]) => {
 
 // Clicks a row of the tree, and returns the time until its children have appeared or disappeared.
 const click = (page, level, name) => page.evaluate(([depth, text]) => new Promise((resolve) => {
-  const rowsAt = (one) => [...document.querySelectorAll(`[role=treeitem][aria-level="${one}"]`)];
+  const rowsAt = (ariaLevel) => [...document.querySelectorAll(`[role=treeitem][aria-level="${ariaLevel}"]`)];
   const before = rowsAt(depth + 1).length;
-  const row = rowsAt(depth).find((one) => one.querySelector('.tree-name')?.textContent === text);
+  const row = rowsAt(depth).find((item) => item.querySelector('.tree-name')?.textContent === text);
   const since = performance.now();
   const look = () => (rowsAt(depth + 1).length !== before ? resolve(performance.now() - since) : requestAnimationFrame(look));
   row.click();

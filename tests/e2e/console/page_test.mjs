@@ -18,16 +18,16 @@ let pair;
 let browser;
 
 async function client(id, options = {}) {
-  const one = mqtt.connect({ host: '127.0.0.1', port: pair.leader().port, clientId: id, protocolVersion: 5,
+  const device = mqtt.connect({ host: '127.0.0.1', port: pair.leader().port, clientId: id, protocolVersion: 5,
     reconnectPeriod: 0, clean: false, properties: { sessionExpiryInterval: 3600 }, ...given.login,
     ...options });
-  one.on('error', () => {});
-  clients.push(one);
-  await new Promise((resolve) => { one.once('connect', resolve); });
-  return one;
+  device.on('error', () => {});
+  clients.push(device);
+  await new Promise((resolve) => { device.once('connect', resolve); });
+  return device;
 }
-const done = (one, act, ...words) => new Promise((resolve, reject) => {
-  one[act](...words, (error, value) => (error ? reject(error) : resolve(value)));
+const done = (device, act, ...words) => new Promise((resolve, reject) => {
+  device[act](...words, (error, value) => (error ? reject(error) : resolve(value)));
 });
 const verdict = (page, text) => page.locator('.verdict', { hasText: text }).waitFor();
 const press = (within, name) => within.getByRole('button', { name, exact: true }).click();
@@ -62,7 +62,7 @@ before(async () => {
   pair.leader().ctlWithInput('not a secret\n', 'passwd', 'set', '<img src=x onerror=alert(1)>');
 });
 after(async () => {
-  for (const one of clients) one.end(true);
+  for (const device of clients) device.end(true);
   await browser?.stop();
   await pair?.stop();
   await office.stop();
@@ -87,7 +87,7 @@ test('every page is accessible, fits a phone, and shows hostile names as text', 
     visited.push(address);
   });
   assert.deepEqual(faults, []);
-  assert.ok(['#/problems/drops', '#/timeline', '#/sinks', '#/settings/history', '#/accounts'].every((one) => visited.includes(one)), `${visited}`);
+  assert.ok(['#/problems/drops', '#/timeline', '#/sinks', '#/settings/history', '#/accounts'].every((address) => visited.includes(address)), `${visited}`);
   await close(page);
 });
 

@@ -29,7 +29,7 @@ if (!target) throw new Error('Give the link that `make run` prints, or a directo
 const directory = target.includes('://') ? null : target;
 
 const nameOf = (address) => decodeURIComponent(address.slice(2)).replace(/\W+/g, '-') || 'overview';
-const isWanted = (address) => wanted.length === 0 || wanted.some((one) => nameOf(address).startsWith(one));
+const isWanted = (address) => wanted.length === 0 || wanted.some((prefix) => nameOf(address).startsWith(prefix));
 
 async function photograph(page, name) {
   for (const look of LOOKS) {

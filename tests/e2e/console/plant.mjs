@@ -66,18 +66,18 @@ export class Plant {
 
   // Resolves when the broker has accepted or refused the client.
   connect(clientId, username, options = {}) {
-    const one = mqtt.connect({ host: '127.0.0.1', port: this.port, clientId, username, password: PASSWORD,
+    const client = mqtt.connect({ host: '127.0.0.1', port: this.port, clientId, username, password: PASSWORD,
       protocolVersion: 5, reconnectPeriod: 0, ...options });
-    this.clients.push(one);
-    return new Promise((resolve) => { for (const event of ['connect', 'error']) one.on(event, () => resolve(one)); });
+    this.clients.push(client);
+    return new Promise((resolve) => { for (const event of ['connect', 'error']) client.on(event, () => resolve(client)); });
   }
 
   every(ms, act) { this.timers.push(setInterval(act, ms)); }
 
   async startConsumers() {
     for (const [name, user] of [['historian', 'historian'], ['scada-1', 'scada'], ['andon-board', 'andon']]) {
-      const one = await this.connect(name, user, PERSISTENT);
-      await new Promise((resolve) => { one.subscribe('plant/#', { qos: 1 }, resolve); });
+      const consumer = await this.connect(name, user, PERSISTENT);
+      await new Promise((resolve) => { consumer.subscribe('plant/#', { qos: 1 }, resolve); });
     }
     this.clients.at(-1).end();  // The andon board is switched off, and its queue fills.
   }
@@ -87,11 +87,11 @@ export class Plant {
       for (let at = 1; at <= count; ++at) {
         const name = `${kind}-${String(at).padStart(2, '0')}`;
         const topic = `plant/hall-${1 + (at % 3)}/${name}`;
-        const one = await this.connect(name, 'machines');
-        one.subscribe(`commands/${name}/#`, { qos: 1 });
-        one.publish(`${topic}/state`, 'running', { qos: 1, retain: true });
-        this.every(period + 37 * at, () => one.connected && one.publish(`${topic}/${level}`, payload(at), { qos: 1 }));
-        for (let past = 0; past < 10; ++past) one.publish(`${topic}/${level}`, payload(at), { qos: 1 });
+        const machine = await this.connect(name, 'machines');
+        machine.subscribe(`commands/${name}/#`, { qos: 1 });
+        machine.publish(`${topic}/state`, 'running', { qos: 1, retain: true });
+        this.every(period + 37 * at, () => machine.connected && machine.publish(`${topic}/${level}`, payload(at), { qos: 1 }));
+        for (let past = 0; past < 10; ++past) machine.publish(`${topic}/${level}`, payload(at), { qos: 1 });
       }
     }
   }
@@ -104,13 +104,13 @@ export class Plant {
     host.publish(state(true).topic, state(true).payload, { qos: 1, retain: true });
     for (const [node, ...devices] of [['paint-line', 'booth', 'dryer'], ['packing', 'scale', 'labeller'], ['boiler', 'burner']]) {
       const topic = (kind, ...device) => ['spBv1.0', 'plant', kind, node, ...device].join('/');
-      const one = await this.connect(`edge-${node}`, 'edge', { will: { topic: topic('NDEATH'), payload: sparkplugPayload(0), qos: 1 } });
+      const edge = await this.connect(`edge-${node}`, 'edge', { will: { topic: topic('NDEATH'), payload: sparkplugPayload(0), qos: 1 } });
       let seq = 0;
-      const send = (...where) => new Promise((resolve) => { one.publish(topic(...where), sparkplugPayload(seq++), resolve); });
+      const send = (...where) => new Promise((resolve) => { edge.publish(topic(...where), sparkplugPayload(seq++), resolve); });
       await send('NBIRTH');
       for (const device of devices) await send('DBIRTH', device);
       for (const device of devices) await send('DDATA', device);
-      if (node === 'boiler') one.stream.end();  // Its cable is pulled.
+      if (node === 'boiler') edge.stream.end();  // Its cable is pulled.
     }
   }
 
@@ -122,7 +122,7 @@ export class Plant {
 
   async stop() {
     this.timers.forEach(clearInterval);
-    for (const one of this.clients) one.end(true);
+    for (const client of this.clients) client.end(true);
     await this.pair.stop();
     await this.office.stop();
     rmSync(this.directory, { recursive: true });

@@ -17,7 +17,7 @@ async function sparkplugClient () {
   const payload = () => ({ timestamp: Date.now(), metrics: metrics(value) })
   node.on('birth', () => node.publishNodeBirth(payload()))
   node.on('ncmd', command => {
-    if (command.metrics.some(one => one.name === 'Node Control/Rebirth' && one.value === true)) {
+    if (command.metrics.some(metric => metric.name === 'Node Control/Rebirth' && metric.value === true)) {
       node.publishNodeBirth(payload())
     }
   })
