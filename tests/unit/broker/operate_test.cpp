@@ -53,6 +53,26 @@ TEST_CASE("a client that is kicked is told 0x98, and its session stays") {
   CHECK_FALSE(operate(fixture, [](Step& step) { return kick(step, "unknown"); }));
 }
 
+TEST_CASE("the timeline gives each common end of a connection in plain words") {
+  Fixture fixture;
+  const auto last_end = [&] { return recorded(fixture, timeline::Kind::disconnected).back().text; };
+  fixture.join(v5("with a will")).disconnect(ReasonCode::disconnect_with_will);
+  CHECK(last_end() == "It disconnected: Disconnect with Will Message");
+
+  fixture.join(v5("twice"));
+  fixture.join(v5("twice"));
+  CHECK(last_end().starts_with("It was replaced: "));
+
+  operate(fixture, [](Step& step) { return kick(step, "twice"); });
+  CHECK(last_end() == "It was disconnected: an operator ended the connection");
+
+  mqtt::Connect silent = v5("silent");
+  silent.keep_alive_s = 10;
+  fixture.join(std::move(silent));
+  fixture.advance(20s);
+  CHECK(last_end().starts_with("It went silent: nothing came for "));
+}
+
 TEST_CASE("the will of a client that is kicked is published") {
   Fixture fixture;
   Client& watcher = fixture.join(v5("watcher"));
