@@ -75,7 +75,9 @@ struct HttpResponseParser::Impl : BeastParser<false> {
   BeastError parse() {
     if (!is_header_done() && !prepare_head()) return {};
     // Beast 1.74 fails an assertion if it is given an incomplete last chunk of fewer bytes again.
-    if (needs_more && unparsed.size() < std::string_view("0\r\n\r\n").size()) return {};
+    // Beast 1.91 consumes that chunk's line by itself, so the two bytes after it must not wait.
+    constexpr std::string_view kLastChunk = "0\r\n\r\n";
+    if (needs_more && unparsed.starts_with('0') && unparsed.size() < kLastChunk.size()) return {};
     BeastError error;
     boost::asio::const_buffer rest(unparsed.data(), unparsed.size());
     while (!error && !is_done() && rest.size() > 0) rest += put(rest, error);
