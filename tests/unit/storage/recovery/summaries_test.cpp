@@ -29,6 +29,23 @@ std::unique_ptr<RocksStore> open_summarised(const TempDirectory& directory) {
   return std::move(*store);
 }
 
+// Returns the name of the only file of the default column family in a closed store.
+std::string file_of_summaries(const TempDirectory& directory) {
+  std::unique_ptr<rocksdb::DB> db;
+  RocksOptions options;
+  options.directory = directory.path() + "/store";
+  std::vector<rocksdb::ColumnFamilyHandle*> families;
+  REQUIRE(open_rocksdb(database_options(options), options.directory, column_families(options),
+                       families, db)
+              .ok());
+  rocksdb::ColumnFamilyMetaData summaries;
+  db->GetColumnFamilyMetaData(&summaries);
+  for (rocksdb::ColumnFamilyHandle* family : families)
+    REQUIRE(db->DestroyColumnFamilyHandle(family).ok());
+  REQUIRE(summaries.file_count == 1);
+  return summaries.levels.at(0).files.at(0).relative_filename;
+}
+
 // Replaces the default column family of a closed store, and returns its former rows.
 TableContent exchange_summaries(const TempDirectory& directory, const TableContent& rows) {
   RocksOptions options;
@@ -159,13 +176,10 @@ TEST_CASE("an unreadable block of summaries loses nothing, and is reported") {
   history.write_tables();
   store->flush_tables();
   store.reset();
-  // RocksDB flushes the default column family first.
-  const auto files = files_in(directory.path() + "/store");
-  auto file =
-      *std::ranges::find_if(files, [](const auto& entry) { return entry.first.ends_with(".sst"); });
-  std::string bytes = file.second;
+  const std::string name = file_of_summaries(directory);
+  std::string bytes = files_in(directory.path() + "/store").at(name);
   bytes[bytes.size() / 2] ^= 1;
-  std::ofstream(directory.path() + "/store/" + file.first, std::ios::binary) << bytes;
+  std::ofstream(directory.path() + "/store/" + name, std::ios::binary) << bytes;
 
   store = open_summarised(directory);
   State state;
