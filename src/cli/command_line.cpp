@@ -224,13 +224,23 @@ Result<void> apply_positional(Request& request, const std::vector<std::string>& 
     }
   }
   if (used < positional.size() && find_argument(*request.command, "password") != nullptr)
-    return failure("The password is read from the terminal or the standard input.");
+    return failure("A password cannot be an argument.");
   if (used < positional.size() && request.command->name == "acl set")
     return failure(
         "'acl set' replaces all rules. Save the output of 'tandemqctl acl show', edit it as a "
         "Mosquitto ACL file, and give it with --file.");
   if (used < positional.size()) return failure("'{}' is one word too many.", positional[used]);
   return {};
+}
+
+// Returns the end of an error about the command's arguments.
+std::string usage_hint(const Command& command) {
+  std::string advice;
+  if (find_argument(command, "password") != nullptr)
+    advice = "The password is read from the terminal or the standard input. ";
+  else if (command.name == "acl check")
+    advice = "To test a user's rights, use 'acl test ACTION TOPIC --user=USER'. ";
+  return fmt::format("{}Usage: tandemqctl {}", advice, usage_of(command));
 }
 
 Result<void> check(const Request& request) {
@@ -311,7 +321,7 @@ struct Synonyms {
 constexpr Synonyms kNounSynonyms[] = {
     {"user,password,passwd,pw,dynsec", "passwd"},
     {"client,connection,conn,device,session,who", "clients,sessions,passwd"},
-    {"queue,backlog", "queue,clients"},
+    {"queue,queued,backlog", "queue,clients"},
     {"cert,certificate,ssl,tls", "tls"},
     {"acl,rule,role,group,permission", "acl"},
     {"config,conf,configuration,setting,option,listener,port", "config"},
@@ -416,8 +426,8 @@ std::string unknown_command_error(const std::vector<std::string>& words) {
                        choices);
   // The arguments probably follow the habits of another tool too.
   if (words.size() > 1 && can_be_suggested(nearest))
-    return fmt::format("Unknown command '{}'.{} Usage: tandemqctl {}", words.front(), guess,
-                       usage_of(*find_command(nearest)));
+    return fmt::format("Unknown command '{}'.{} {}", words.front(), guess,
+                       usage_hint(*find_command(nearest)));
   return fmt::format("Unknown command '{}'.{} Run 'tandemqctl --help' for a list.", words.front(),
                      guess);
 }
@@ -452,7 +462,7 @@ Result<Request> parse_request(const std::vector<std::string>& words) {
     if (result) result = apply_option(request, option);
   if (result) result = check(request);
   if (result) return request;
-  return failure("{} Usage: tandemqctl {}", result.error().text, usage_of(*request.command));
+  return failure("{} {}", result.error().text, usage_hint(*request.command));
 }
 
 std::string command_by_meaning(const std::vector<std::string>& words) {
@@ -461,12 +471,17 @@ std::string command_by_meaning(const std::vector<std::string>& words) {
     if (const auto tasks = meanings_in(kTaskSynonyms, phrase); !tasks.empty())
       return std::string(tasks.front());
   std::string command = command_for_verb(parts[0], parts[1]);
-  if (command.empty()) command = command_for_verb(parts[1], parts[0]);
+  // The verb may come first, but "passwd admin" is about a user with that name.
+  if (command.empty() && parts[0] != "passwd") command = command_for_verb(parts[1], parts[0]);
   return command.empty() ? command_for_service(parts[0], parts[1]) : command;
 }
 
 std::string command_by_noun(const std::vector<std::string>& words) {
   const std::vector<std::string> parts = first_two_words(words);
+  // In "client queue meter7", the second noun is the subject.
+  if (words.size() > 2 && command_for_noun(parts[0]) == "clients list" &&
+      !meanings_in(kNounSynonyms, parts[1]).empty())
+    return command_by_noun({words.begin() + 1, words.end()});
   // The verb may be missing before an argument, as in "passwd anna" or "backup /mnt/nas".
   for (const std::string_view subject : meanings_in(kNounSynonyms, parts[0])) {
     for (const char* const verb : {"get", "show", "peek", "set", "create"}) {

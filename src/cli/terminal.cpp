@@ -63,8 +63,9 @@ Result<std::string> read_password() {
     password = prompt_for("Password: ");
     if (prompt_for("Again: ") != password)
       return failure("The two passwords differ; nothing is changed.");
-  } else if (!std::getline(std::cin, password) && in_container()) {
-    return failure("The password is empty; nothing is changed. To type one, add -it after 'exec'.");
+  } else if (!std::getline(std::cin, password)) {
+    return failure("The password is empty; nothing is changed. Give it on the standard input{}.",
+                   in_container() ? ", or add -it after 'exec' to type it" : "");
   }
   if (password.empty()) return failure("The password is empty; nothing is changed.");
   return password;

@@ -16,6 +16,11 @@ TEST_CASE("the words of other tools lead to the right command") {
       {"client meter7", "clients show"},
       {"retained hall/door", "retained get"},
       {"queue historian", "queue peek"},
+      {"client queue historian", "queue peek"},
+      {"sessions queued historian", "queue peek"},
+      {"client subscriptions meter7", "subscriptions list"},
+      {"client queue", "clients show"},
+      {"passwd admin secret", "passwd set"},
       {"users", "passwd list"},
       {"user rm anna", "passwd delete"},
       {"add-user", "passwd set"},
@@ -63,6 +68,30 @@ TEST_CASE("the first hint also says how to give the arguments") {
     REQUIRE_FALSE(request.has_value());
     CHECK(request.error().text.find("? Usage: tandemqctl ") != std::string::npos);
   }
+}
+
+TEST_CASE("a password on the command line gets the advice to type it, and is not repeated") {
+  for (const char* const typed :
+       {"user add anna hunter2", "user add anna --password hunter2", "passwd set anna hunter2",
+        "passwd set anna --password=hunter2", "passwd set anna -p hunter2"}) {
+    INFO(typed);
+    const Result<Request> request = parse_request(split_words(typed));
+    REQUIRE_FALSE(request.has_value());
+    CHECK(request.error().text.find("terminal or the standard input.") != std::string::npos);
+    CHECK(request.error().text.find("hunter2") == std::string::npos);
+  }
+}
+
+TEST_CASE("a question about a user's rights leads from 'acl check' to 'acl test'") {
+  for (const char* const typed :
+       {"acl check anna publish hall/door", "acl check --user anna --topic hall/door",
+        "acl check -u anna -t hall/door", "permission check anna hall/door"}) {
+    INFO(typed);
+    const Result<Request> request = parse_request(split_words(typed));
+    REQUIRE_FALSE(request.has_value());
+    CHECK(request.error().text.find("'acl test ACTION TOPIC --user=USER'") != std::string::npos);
+  }
+  CHECK(parse_request(split_words("acl test publish hall/door --user=anna")).has_value());
 }
 
 TEST_CASE("a single access rule on the command line gets the advice to edit all rules") {
