@@ -48,6 +48,7 @@ class StandbyReplay {
   [[nodiscard]] std::vector<Record> take_records() { return std::exchange(records_, {}); }
   [[nodiscard]] Durable progress() const { return progress_; }
   [[nodiscard]] const Position& end() const { return end_; }
+  [[nodiscard]] Lsn committed() const { return committed_; }
   // Returns the last record that is committed and written here. No primary will ever discard it, so
   // the tables may hold it.
   [[nodiscard]] Lsn settled() const;

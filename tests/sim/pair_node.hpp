@@ -149,6 +149,7 @@ class PairNode {
   [[nodiscard]] const MemoryStore& store() const { return *store_; }
   [[nodiscard]] const State& state() const { return life_->state; }
   [[nodiscard]] const Feed& feed() const { return *life_->feed; }
+  [[nodiscard]] const Standby& standby() const { return *life_->standby; }
   [[nodiscard]] bool takes_snapshot() const { return life_ && life_->snapshot.has_value(); }
   // Returns whether the fence command is under way, and may still end the other node.
   [[nodiscard]] bool fences() const { return life_ && !life_->fence_at.is_never(); }

@@ -14,7 +14,9 @@
 #include <array>
 #include <cstdlib>
 #include <filesystem>
+#include <functional>
 #include <system_error>
+#include <utility>
 
 namespace tandemq::sim {
 namespace {
@@ -74,6 +76,23 @@ class Split {
     stage_.leads_in_the_end(primary());
   }
 
+  // The primary's disk is slower than the standby's when both nodes fail.
+  void play_blackout() {
+    begin_traffic();
+    stage_.slow_disk(kA, 1ms + stage_.below(300ms));
+    stage_.pass(stage_.below(500ms));
+    for (const NodeIndex index : {kA, kB}) fail(index);
+    stage_.slow_disk(kA, world().plan.plan.writer_lag);
+    const NodeIndex first = stage_.once_in(4) ? kB : kA;
+    stage_.start(first);
+    stage_.pass(stage_.below(6'000ms));
+    come_together();
+    collect(ClientPhase::finishing);
+    stage_.check(open_problem(kA).empty() && open_problem(kB).empty(), "no person is needed");
+    stage_.check(clients_.undelivered() == 0, "each acknowledged message is delivered");
+    stage_.leads_in_the_end(primary());
+  }
+
  private:
   [[nodiscard]] PairWorld& world() const { return stage_.parts().world; }
   [[nodiscard]] PairNode& node(NodeIndex index) const { return stage_.parts().nodes[index]; }
@@ -94,7 +113,7 @@ class Split {
 
   // ---------------------------------------------------------------- the split
 
-  void split() {
+  void begin_traffic() {
     stage_.leads_within(kA, 5s);
     stage_.within(5s, "the standby may take over", [this] {
       return node(kB).controller().machine().role() == failover::Role::insync;
@@ -103,6 +122,10 @@ class Split {
                   [this] { return clients_.have_early_readers_subscribed(); });
     clients_.enter(ClientPhase::paired);
     stage_.pass(stage_.below(1'500ms));
+  }
+
+  void split() {
+    begin_traffic();
     stage_.may_both_lead();
     stage_.cut_both();
     clients_.enter(ClientPhase::split);
@@ -157,10 +180,11 @@ class Split {
       require(make_private_directory(diverged_store_path(data(index).directory, end)));
       stage_.parts().checker.exported(index, end, fork + 1);
     }
-    const auto path =
-        set_tail_aside(data_dir(index), world().plan.plan.config,
-                       {fork, end, loser.file().term_seen, loser.state(), loser.store()});
+    const auto path = set_tail_aside(data_dir(index), world().plan.plan.config,
+                                     {fork, end, loser.standby().committed(),
+                                      loser.file().term_seen, loser.state(), loser.store()});
     if (!path) return require(tl::unexpected(path.error()));
+    if (world().witness != nullptr && index == kB) ++coverage_.standby_tails;
     if (end != paired_ends_[index]) return;
     ++coverage_.harmless_tails;
     stage_.check(read_note(*path).status == SetAsideNote::Status::unacknowledged,
@@ -259,14 +283,11 @@ class Split {
   std::array<Position, 2> paired_ends_{};
 };
 
-}  // namespace
-
-std::vector<std::string> run_split(std::uint64_t seed, SplitCoverage& coverage,
-                                   std::ostream* trace) {
+PairScenario scenario_for(std::uint64_t seed, std::function<void(PairStage&)> script) {
   const bool trims = seed / 2 % 2 == 1;
   PairScenario scenario;
   scenario.is_new = true;
-  scenario.script = [&](PairStage& stage) { Split(stage, coverage).play(); };
+  scenario.script = std::move(script);
   scenario.arrange = [trims](PairPlan& pair) {
     Config& config = pair.plan.config;
     pair.plan.roles.clear();
@@ -275,8 +296,23 @@ std::vector<std::string> run_split(std::uint64_t seed, SplitCoverage& coverage,
     config.store.log_keep_bytes = config.replication.log_keep_bytes = trims ? 500 : UINT32_MAX;
     list_nodes(pair);
   };
+  return scenario;
+}
+
+}  // namespace
+
+std::vector<std::string> run_split(std::uint64_t seed, SplitCoverage& coverage,
+                                   std::ostream* trace) {
+  const PairScenario scenario =
+      scenario_for(seed, [&](PairStage& stage) { Split(stage, coverage).play(); });
   const Setting setting = seed % 2 == 1 ? Setting::gateway : Setting::heartbeat;
   return PairStage(scenario, setting, seed, PairFault::none, trace).play().findings;
+}
+
+std::vector<std::string> run_blackout(std::uint64_t seed, SplitCoverage& coverage) {
+  const PairScenario scenario =
+      scenario_for(seed, [&](PairStage& stage) { Split(stage, coverage).play_blackout(); });
+  return PairStage(scenario, Setting::witness, seed).play().findings;
 }
 
 }  // namespace tandemq::sim

@@ -23,6 +23,7 @@ struct SplitCoverage {
   std::uint64_t undelivered = 0;    // Messages that only the replay could deliver.
   std::uint64_t trimmed_tails = 0;  // Tails whose first records were gone.
   std::uint64_t harmless_tails = 0;
+  std::uint64_t standby_tails = 0;  // Tails that a primary has lost in a blackout.
   std::uint64_t restored_sessions = 0;
   std::uint64_t interruptions = 0;  // Replays that a failure has ended.
   std::uint64_t failovers = 0;      // Those after which the other node was the primary.
@@ -31,5 +32,8 @@ struct SplitCoverage {
 // Plays one run, adds to `coverage`, and returns the findings.
 std::vector<std::string> run_split(std::uint64_t seed, SplitCoverage& coverage,
                                    std::ostream* trace = nullptr);
+// The same for a pair with a witness whose nodes fail at the same moment. No node may have a
+// problem with its tail, whichever one has the longer log and whichever one returns first.
+std::vector<std::string> run_blackout(std::uint64_t seed, SplitCoverage& coverage);
 
 }  // namespace tandemq::sim

@@ -12,6 +12,7 @@ using namespace tandemq::sim;
 namespace {
 
 constexpr std::uint64_t kSplitSeeds = kIsSanitized ? 8 : 400;
+constexpr std::uint64_t kBlackoutSeeds = kIsSanitized ? 8 : 60;
 constexpr std::uint64_t kSeedsForCoverage = 300;
 
 void check_splits(SeedRange range, std::ostream* trace = nullptr) {
@@ -31,6 +32,14 @@ void check_splits(SeedRange range, std::ostream* trace = nullptr) {
 TEST_CASE("a split pair counts what it sets aside, and a replay delivers it") {
   const std::uint64_t wanted = number_from("TANDEMQ_SIM_SEED", 0);
   wanted == 0 ? check_splits(first_seeds(kSplitSeeds)) : check_splits({wanted, 1}, &std::cout);
+}
+
+TEST_CASE("after a blackout, records that were never acknowledged need no person") {
+  SplitCoverage reached;
+  for (std::uint64_t seed = 1; seed <= kBlackoutSeeds; ++seed)
+    for (const std::string& finding : run_blackout(seed, reached))
+      FAIL_CHECK("seed ", seed, ": ", finding);
+  CHECK(reached.standby_tails > 0);
 }
 
 TEST_CASE("a split pair counts and replays, with further seeds" * doctest::test_suite("slow")) {

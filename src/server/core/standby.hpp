@@ -10,6 +10,7 @@
 #include "replication/standby_status.hpp"
 #include "server/core/materialiser.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <optional>
 #include <string>
@@ -116,6 +117,8 @@ class Standby {
   }
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] const Position& end() const { return replay_.end(); }
+  // Returns the last record that is known to be committed. After a restart, only the tables tell.
+  [[nodiscard]] Lsn committed() const { return std::max(tables_at_, replay_.committed()); }
   [[nodiscard]] const State& state() const { return state_; }
   [[nodiscard]] const Position& primary_end() const { return primary_end_; }
   // Returns the last record that this log shares with the primary's, as of the last full sync.

@@ -290,8 +290,8 @@ void LogReceiver::note_in_sync() {
 Result<void> LogReceiver::export_tail(Lsn fork, Term term_seen) {
   const Position end = standby_.end();
   if (fork >= end.lsn) return {};
-  const auto path =
-      set_tail_aside(config_.data_dir, config_, {fork, end, term_seen, *data_.state, *data_.store});
+  const LostTail tail{fork, end, standby_.committed(), term_seen, *data_.state, *data_.store};
+  const auto path = set_tail_aside(config_.data_dir, config_, tail);
   if (!path)
     return failure("the records that {} lacks cannot be exported: {}", peer_, path.error().text);
   exported_ = std::filesystem::path(*path).filename();

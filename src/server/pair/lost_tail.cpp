@@ -8,11 +8,14 @@
 #include "storage/recovery/set_aside.hpp"
 
 #include <algorithm>
+#include <optional>
 
 namespace tandemq {
 namespace {
 
 constexpr const char* kPairingFile = "/pairing";
+// A primary flushes each record within 100 ms, plus the time that its disk takes.
+constexpr Milliseconds kUnflushedTimeMax = 1s;
 
 struct LastPairing {
   Position end;  // Its LSN is 0 if the node has continued alone.
@@ -45,13 +48,37 @@ LastPairing read_pairing(const std::string& data_dir) {
   return pairing;
 }
 
-bool always_awaits_standby(const Config& config) {
-  const auto awaits = [](std::optional<CommitLevel> level) {
-    return !level || *level >= CommitLevel::received;
+// Returns whether each acknowledgement waits for at least the level `least`.
+bool always_awaits(const Config& config, CommitLevel least) {
+  const auto awaits = [least](std::optional<CommitLevel> level) {
+    return !level || *level >= least;
   };
   return awaits(level_of(config.replication.mode)) &&
          std::ranges::all_of(config.acks, awaits, &AckRule::level) &&
          std::ranges::all_of(config.listeners, awaits, &ListenerConfig::ack);
+}
+
+// Returns when the record was sealed, or nothing if it cannot be read.
+std::optional<Instant> sealed_at(const Store& store, Lsn lsn) {
+  std::optional<Instant> at;
+  static_cast<void>(store.read(lsn, [&at](Lsn, ByteView bytes) {
+    if (const auto record = open_record(bytes)) at = record->at;
+    return false;
+  }));
+  return at;
+}
+
+// Both nodes write a record at the same time, so a primary that crashes may lose its last records
+// although the standby has them. With `flushed`, it has acknowledged none of them. But a disk that
+// was reverted, or that ignores flushes, has lost more. So a tail with a record that is known to be
+// committed, or with more records than can await a flush, does not count as the result of a crash.
+bool was_lost_in_primary_crash(const Config& config, const LostTail& tail) {
+  if (tail.term_seen.node != tail.end.term.node || tail.committed > tail.fork ||
+      !always_awaits(config, CommitLevel::flushed))
+    return false;
+  const std::optional<Instant> first = sealed_at(tail.store, tail.fork + 1);
+  const std::optional<Instant> last = sealed_at(tail.store, tail.end.lsn);
+  return first && last && *first <= *last && *last - *first <= kUnflushedTimeMax;
 }
 
 // A primary with a standby in sync acknowledges only what that standby has. But a promotion that
@@ -59,9 +86,11 @@ bool always_awaits_standby(const Config& config) {
 // whole last term cannot have been its standby in that term.
 bool may_be_acknowledged(const Config& config, const LostTail& tail, const LastPairing& pairing) {
   const TermHistory& terms = tail.state.terms();
-  return terms.empty() || tail.fork < terms.back().first || pairing.end != tail.end ||
-         !always_awaits_standby(config) || !config.follower.of.empty() ||
-         tail.term_seen >= failover::next_term(tail.end.term, 0, true);
+  if (terms.empty() || tail.fork < terms.back().first || !config.follower.of.empty() ||
+      tail.term_seen >= failover::next_term(tail.end.term, 0, true))
+    return true;
+  if (pairing.end == tail.end) return !always_awaits(config, CommitLevel::received);
+  return !was_lost_in_primary_crash(config, tail);
 }
 
 // Returns a lower bound for the message ids in the tail.

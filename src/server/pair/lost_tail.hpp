@@ -26,7 +26,8 @@ Result<void> note_alone(const std::string& data_dir, Term term, const NextMessag
 struct LostTail {
   Lsn fork = 0;  // The last record that the new primary has too.
   Position end;
-  Term term_seen;
+  Lsn committed = 0;   // The last record that this node knows to be committed.
+  Term term_seen;      // The term of the new primary.
   const State& state;  // The State at `end`.
   const Store& store;
 };
