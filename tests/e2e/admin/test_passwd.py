@@ -61,7 +61,8 @@ def test_lines_of_others_stay(users, tmp_path):
 @pytest.mark.once
 def test_what_is_wrong_is_said_and_nothing_changes(users):
     passwd, path = users
-    assert "empty" in passwd("set", "anna", password="", status=1)
+    assert "Give it on the standard input" in passwd("set", "anna", password="", status=1)
+    assert "The password is empty" in passwd("set", "anna", password="\n", status=1)
     assert "cannot be used in a password file" in passwd("set", "a:b", password="x", status=1)
     assert "cannot be read" in passwd("list", status=1)
     assert not path.exists()
