@@ -281,7 +281,7 @@ void visit_unlogged(F& f, M& m) {
     f.name("vip address", vip, kFrameBytesMax), f.list("sink problems", sinks, kRowBytesMin);
   } else if constexpr (std::is_same_v<T, Report>) {
     auto& [kind, bytes] = m;
-    f.one_of("kind", kind, Report::Kind::timeline), f.name("bytes", bytes, Report::kBytesMax);
+    f.one_of("kind", kind, Report::Kind::flushes), f.name("bytes", bytes, Report::kBytesMax);
   } else if constexpr (std::is_same_v<T, BridgeProbes>) {
     auto& [asks, answers, steps] = m;
     f.fixed("asks", asks), f.fixed("answers", answers), f.list("steps", steps, kStepBytesMin);

@@ -264,6 +264,7 @@ struct Report {
     networks,  // See ConsoleLogins::known_networks().
     roster,    // See broker/telemetry/roster.hpp.
     timeline,  // See storage/timeline/service.hpp.
+    flushes,   // See commit_report() in server/pair/lost_tail.hpp.
   };
   static constexpr std::size_t kBytesMax = 4U << 20U;
   Kind kind{};

@@ -79,6 +79,8 @@ class Split {
   // The primary's disk is slower than the standby's when both nodes fail.
   void play_blackout() {
     begin_traffic();
+    require(
+        note_following(data_dir(kB), node(kB).end().term, commit_report(world().plan.plan.config)));
     stage_.slow_disk(kA, 1ms + stage_.below(300ms));
     stage_.pass(stage_.below(500ms));
     for (const NodeIndex index : {kA, kB}) fail(index);

@@ -98,9 +98,11 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
     standby_.note_traffic(clock_.now());
     // The response to a forwarded command must not overtake the command's changes.
     if (!std::holds_alternative<Records>(frame) && !apply_deferred()) return;
-    if (pair_.peer_status().on_frame(frame, peer_, clock_.now()) ||
-        pair_.bridge_probe().on_frame(frame) || pair_.forwarder().on_frame(frame, link_))
+    if (pair_.peer_status().on_frame(frame, peer_, clock_.now())) {
+      if (std::holds_alternative<Readiness>(frame)) note_commit_report();
       return;
+    }
+    if (pair_.bridge_probe().on_frame(frame) || pair_.forwarder().on_frame(frame, link_)) return;
     if (const auto* piece = std::get_if<ClientEndpoints>(&frame)) return clients_.apply(*piece);
     if (std::holds_alternative<Refused>(frame) || std::holds_alternative<Welcome>(frame)) {
       is_welcome_ = is_welcome_ || std::holds_alternative<Welcome>(frame);
@@ -285,6 +287,16 @@ void LogReceiver::note_in_sync() {
   require(controller_.record_in_sync());
   std::error_code error;  // After an error or a crash, the next call removes the rest.
   std::filesystem::remove_all(config_.data_dir + "/store.old", error);
+}
+
+// The primary repeats its status, so a note that cannot be written now is written later.
+void LogReceiver::note_commit_report() {
+  if (stopped_ || disk_late_ || standby_.phase() != Standby::Phase::following) return;
+  std::pair note{standby_.term_seen(), pair_.peer_status().peer_report(Report::Kind::flushes)};
+  if (note == noted_report_) return;
+  if (const auto noted = note_following(config_.data_dir, note.first, note.second); !noted)
+    return log_->warn("replication: {}", noted.error().text);
+  noted_report_ = std::move(note);
 }
 
 Result<void> LogReceiver::export_tail(Lsn fork, Term term_seen) {

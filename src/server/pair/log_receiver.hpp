@@ -26,6 +26,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include <asio/steady_timer.hpp>
 
@@ -116,6 +117,7 @@ class LogReceiver {
   void require(const Result<void>& written);
   void note_outdated();
   void note_in_sync();
+  void note_commit_report();
   void on_sync_failed(const std::string& reason);
   void on_installed(const Position& at);
   void drop_link(const std::string& reason);
@@ -139,6 +141,7 @@ class LogReceiver {
   ClientMirror clients_;
   std::string last_close_reason_;  // The reason why the last link was closed.
   std::string sync_error_;
+  std::pair<Term, std::string> noted_report_;  // The arguments of the last note_following().
   Contact earlier_contact_;
   bool is_welcome_ = false;  // Whether the last frame of standby_ came from a primary.
   Instant retry_sync_at_;    // The earliest retry of a full sync that lacked space or failed.

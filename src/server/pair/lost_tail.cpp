@@ -16,9 +16,12 @@ namespace {
 constexpr const char* kPairingFile = "/pairing";
 // A primary flushes each record within 100 ms, plus the time that its disk takes.
 constexpr Milliseconds kUnflushedTimeMax = 1s;
+constexpr std::string_view kFlushesReport = "flushed";
+// The LSN in the file of a standby whose primary flushes before each acknowledgement.
+constexpr Lsn kPrimaryFlushes = UINT64_MAX;
 
 struct LastPairing {
-  Position end;  // Its LSN is 0 if the node has continued alone.
+  Position end;  // Its LSN is 0 if the node has continued alone. See also kPrimaryFlushes.
   NextMessageIds ids{};
 };
 
@@ -69,12 +72,12 @@ std::optional<Instant> sealed_at(const Store& store, Lsn lsn) {
 }
 
 // Both nodes write a record at the same time, so a primary that crashes may lose its last records
-// although the standby has them. With `flushed`, it has acknowledged none of them. But a disk that
-// was reverted, or that ignores flushes, has lost more. So a tail with a record that is known to be
-// committed, or with more records than can await a flush, does not count as the result of a crash.
-bool was_lost_in_primary_crash(const Config& config, const LostTail& tail) {
-  if (tail.term_seen.node != tail.end.term.node || tail.committed > tail.fork ||
-      !always_awaits(config, CommitLevel::flushed))
+// although the standby has them. With `flushed`, it has acknowledged none of them. A tail that is
+// known to be committed, or too long to have awaited a flush, points to a reverted disk instead.
+// A disk that ignores flushes, and loses less than that, looks like a crash.
+bool was_lost_in_primary_crash(const LostTail& tail, const LastPairing& pairing) {
+  if (pairing.end != Position{tail.end.term, kPrimaryFlushes, 0} ||
+      tail.term_seen.node != tail.end.term.node || tail.committed > tail.fork)
     return false;
   const std::optional<Instant> first = sealed_at(tail.store, tail.fork + 1);
   const std::optional<Instant> last = sealed_at(tail.store, tail.end.lsn);
@@ -90,7 +93,7 @@ bool may_be_acknowledged(const Config& config, const LostTail& tail, const LastP
       tail.term_seen >= failover::next_term(tail.end.term, 0, true))
     return true;
   if (pairing.end == tail.end) return !always_awaits(config, CommitLevel::received);
-  return !was_lost_in_primary_crash(config, tail);
+  return !was_lost_in_primary_crash(tail, pairing);
 }
 
 // Returns a lower bound for the message ids in the tail.
@@ -119,6 +122,15 @@ Result<void> note_paired_end(const std::string& data_dir, const Store& store, co
 
 Result<void> note_alone(const std::string& data_dir, Term term, const NextMessageIds& ids) {
   return replace_file_unsynced(data_dir + kPairingFile, encode_pairing({{term, 0, 0}, ids}), 0600);
+}
+
+std::string commit_report(const Config& config) {
+  return std::string(always_awaits(config, CommitLevel::flushed) ? kFlushesReport : "");
+}
+
+Result<void> note_following(const std::string& data_dir, Term term, std::string_view report) {
+  const Lsn lsn = report == kFlushesReport ? kPrimaryFlushes : 0;
+  return replace_file(data_dir + kPairingFile, encode_pairing({{term, lsn, 0}}));
 }
 
 Result<std::string> set_tail_aside(const std::string& data_dir, const Config& config,

@@ -1,6 +1,6 @@
 // Sets aside the records that a node must give up, with the help of data.dir/pairing. That file has
-// the facts about the node's last time as a primary with a standby in sync. They outlast the role
-// in node.state, and the records in the log:
+// the facts about the node's last time as a standby, or as a primary with a standby in sync. They
+// outlast the role in node.state, the settings, and the records in the log:
 //
 //   u64 checksum of the rest | the term | varint end | u64 its chain | (varint LSN | varint id)...
 //
@@ -14,6 +14,7 @@
 #include "storage/store/store.hpp"
 
 #include <string>
+#include <string_view>
 
 namespace tandemq {
 
@@ -22,6 +23,11 @@ namespace tandemq {
 Result<void> note_paired_end(const std::string& data_dir, const Store& store, const Position& end);
 // Notes that the primary of `term` continues alone. Does not wait for the disk.
 Result<void> note_alone(const std::string& data_dir, Term term, const NextMessageIds& ids);
+// Returns a primary's report of whether it flushes a record before each acknowledgement.
+std::string commit_report(const Config& config);
+// Notes that the node follows the primary of `term`, which has sent this commit_report(). The
+// report of the preview is empty.
+Result<void> note_following(const std::string& data_dir, Term term, std::string_view report);
 
 struct LostTail {
   Lsn fork = 0;  // The last record that the new primary has too.

@@ -3,6 +3,7 @@
 #include "base/fmt.hpp"
 #include "server/net/mqtt_server.hpp"
 #include "server/net/relay/relay.hpp"
+#include "server/pair/lost_tail.hpp"
 #include "server/pair/pair_service.hpp"
 #include "server/pair/pair_status.hpp"
 
@@ -38,6 +39,7 @@ void PairLinks::poll() {
   if (leads()) {
     feed_->set_disk_late(node_.disk.is_late(), node_.clock.now());
     if (controller_.awaits_successor()) feed_->end_hold_down();
+    pair_.peer_status().set_report(Report::Kind::flushes, commit_report(node_.config()));
   } else {
     receiver_->apply_deferred();
     receiver_->set_disk_late(node_.disk.is_late());

@@ -3,6 +3,7 @@ measures the times."""
 
 import contextlib
 import pathlib
+import shutil
 import signal
 
 import pytest
@@ -11,7 +12,7 @@ from support import wire
 from support.daemon import STOP_TIMEOUT_S
 from support.flow import Flow, Queue
 from support.monitoring import ANY_PORT, ask_health, metrics, value
-from support.pair import as_shipped
+from support.pair import as_shipped, rows
 from support.wait import wait_until
 
 TIMEOUTS = ("--heartbeat.timeout_ms=3000", "--replication.timeout_ms=3200")
@@ -107,6 +108,30 @@ def test_an_idle_primary_notices_and_the_virtual_ip_moves_with_a_witness(on_disk
         pair.write()
         pair.until(lambda: not old.may_hold_vip(), "the role file of the old primary")
     pair.await_rest(successor)
+
+
+def test_a_message_that_only_the_standby_has_after_a_blackout_needs_no_person(on_disks, witnessed):
+    pair = on_disks(witnessed(mode="flushed"))
+    pair.await_rest()
+    pair.write()
+    primary, standby = pair.primary, pair.standby
+    store, at_blackout = primary.data("store"), primary.directory / "store-at-blackout"
+    segment = max(standby.data("store").glob("records-*"))
+    with pair.connect("operator") as client, primary.disk.frozen():
+        client.send(wire.publish("valve", b"open the valve", 1, 1, True))
+        pair.until(lambda: b"open the valve" in segment.read_bytes(), "the standby to write")
+        standby.kill()
+        primary.process.kill()  # It ends when the disk responds, after its write.
+        shutil.copytree(store, at_blackout)
+    primary.process.wait()
+    shutil.rmtree(store)
+    shutil.move(at_blackout, store)
+    primary.launch()
+    pair.await_leader(primary)
+    standby.launch()
+    pair.await_rest(primary)
+    tails = rows(standby, "diverged", "list", "--all")
+    assert [(row["state"], row["messages"]) for row in tails] == [("unacknowledged", 1)], pair.text()
 
 
 @pytest.mark.parametrize("busy", [False, True], ids=["idle", "busy"])

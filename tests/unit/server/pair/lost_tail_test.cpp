@@ -21,6 +21,7 @@ TEST_CASE("a standby's tail is no problem only if a crash of its primary explain
     long_tail,
     weak_mode,
     weak_rule,
+    other_term,
     trimmed,
     doubt_count,
   };
@@ -36,17 +37,21 @@ TEST_CASE("a standby's tail is no problem only if a crash of its primary explain
     history.record({SessionOpened{SessionId{8}, "fan", {}, 100, {}, true}},
                    doubts[long_tail] ? 7'000 : 5'100);
     if (doubts[trimmed]) store.trim(fork + 2);
-    Config config;
-    config.replication.mode =
+    Config theirs;
+    theirs.replication.mode =
         doubts[weak_mode] ? ReplicationMode::written : ReplicationMode::flushed;
-    if (doubts[weak_rule]) config.acks.emplace_back().level = CommitLevel::written;
+    if (doubts[weak_rule]) theirs.acks.emplace_back().level = CommitLevel::written;
     const Position end = history.position;
+    const Term followed{end.term.counter - (doubts[other_term] ? 1 : 0), end.term.node};
+    REQUIRE(note_following(directory.path(), followed, commit_report(theirs)));
     const std::uint64_t primary = end.term.node + (doubts[other_primary] ? 1 : 0);
     const Term term = failover::next_term(end.term, primary, doubts[forced]);
     const Lsn committed = fork + (doubts[known_commit] ? 1 : 0);
 
     const LostTail tail{fork, end, committed, term, history.state, store};
-    const auto path = set_tail_aside(directory.path(), config, tail);
+    Config ours;  // It may have changed since, and must not matter.
+    ours.replication.mode = ReplicationMode::flushed;
+    const auto path = set_tail_aside(directory.path(), ours, tail);
     REQUIRE(path);
     CHECK(read_note(*path).status ==
           (doubts.any() ? SetAsideNote::Status::open : SetAsideNote::Status::unacknowledged));
