@@ -3,6 +3,10 @@
 #include "base/ensure.hpp"
 
 #include <algorithm>
+#include <array>
+#include <bit>
+
+#include <endian.h>
 
 namespace tandemq {
 
@@ -61,9 +65,8 @@ void Writer::u32(std::uint32_t value) {
 }
 
 void Writer::u64(std::uint64_t value) {
-  char raw[8];
-  for (unsigned i = 0; i < sizeof raw; ++i) raw[i] = static_cast<char>(value >> (56U - 8U * i));
-  out_.append(raw, sizeof raw);
+  const auto raw = std::bit_cast<std::array<char, 8>>(htobe64(value));
+  out_.append(raw.data(), raw.size());
 }
 
 void Writer::variable_u32(std::uint32_t value) {
