@@ -18,11 +18,21 @@ constexpr Milliseconds kPairInterval = 100ms;
 constexpr Milliseconds kUnawaitedInterval = 1s;  // With store.sync = commit.
 // More bytes go to the writer thread, so that the core can prepare the next batch meanwhile.
 constexpr std::uint64_t kDirectBytesMax = 512U << 10U;
-// Writes that take longer than a time slice may have a twentieth of the core's time, and 10 ms at
-// once, because the scheduler alone can delay a write by that much. This is a token bucket.
+constexpr std::uint64_t kDirectSyncBytesMax = 16U << 10U;
+// Writes that take longer than a time slice may have a twentieth of the core's time, and syncs a
+// fifth. Each may take 10 ms at once, because the scheduler alone can cause such a delay.
 constexpr int kSlowWriteFactor = 20;
-constexpr Milliseconds kSlowWriteCredit = kSlowWriteFactor * 10ms;
-constexpr Milliseconds kSlowWriteDebtMax = 10s;
+constexpr int kSyncFactor = 5;
+constexpr Milliseconds kWaitCredit = 10ms;
+constexpr Milliseconds kWaitDebtMax = 10s;
+
+// Charges the time since `began` to a token bucket, which is empty until `until`.
+void charge_wait(std::chrono::steady_clock::time_point& until,
+                 std::chrono::steady_clock::time_point began, int factor) {
+  const auto now = std::chrono::steady_clock::now();
+  until = std::max(until, began - factor * kWaitCredit) + factor * (now - began);
+  until = std::min(until, now + kWaitDebtMax);
+}
 
 std::optional<Milliseconds> sync_interval_of(const Config& config) {
   if (has_remote_node(config)) return kPairInterval;
@@ -64,7 +74,11 @@ void Committer::append(Record&& record, bool flush) {
   backlog_bytes_ += record.bytes.size();
   flushes_ = flush;
   records_.put(std::move(record));
-  if (flush || backlog_bytes_ > kDirectBytesMax) wake_writer();
+  if (is_batch_large()) wake_writer();
+}
+
+bool Committer::is_batch_large() const {
+  return backlog_bytes_ > (flushes_ ? kDirectSyncBytesMax : kDirectBytesMax);
 }
 
 void Committer::wake_writer() {
@@ -74,14 +88,16 @@ void Committer::wake_writer() {
 void Committer::write_directly(SpareThread& spare) {
   std::unique_lock writing(writing_, std::try_to_lock);
   if (!writing) return wake_writer();
-  if (flushes_ || store_.append_syncs() || std::chrono::steady_clock::now() < slow_until_) {
+  const auto now = std::chrono::steady_clock::now();
+  if (is_batch_large() || store_.append_syncs() || now < writes_slow_until_ ||
+      (flushes_ && (was_sync_slow_ || now < syncs_slow_until_))) {
     writing.unlock();
     return wake_writer();
   }
   has_new_records_ = false;
   records_.drain(pending_);
-  spare.cover([this, &writing]() noexcept {
-    write_pending(false);
+  spare.cover([this, &writing, flushes = flushes_.load()]() noexcept {
+    write_batch(flushes);
     writing.unlock();  // The spare thread may be waiting in stop().
   });
 }
@@ -106,7 +122,7 @@ void Committer::reclaim() {
 void Committer::set_flush(bool each_batch) {
   if (flushes_ == each_batch) return;
   flushes_ = each_batch;
-  if (each_batch) wake_.release();
+  if (each_batch && !has_new_records_) wake_.release();  // Otherwise the sync follows their write.
 }
 
 void Committer::stop() {
@@ -141,7 +157,7 @@ void Committer::run_syncer() {
   }
 }
 
-// Called by the writer thread and the sync thread.
+// Called by the sync thread, and by the thread that has just written a batch.
 void Committer::sync(DiskOperation& operation) {
   std::unique_lock lock(mutex_);
   sync_at_.reset();
@@ -172,15 +188,22 @@ void Committer::run() {
     const std::scoped_lock writing(writing_);
     stops = stops_;  // Read first, so that no earlier record is left behind.
     records_.drain(pending_);
-    const bool flushes = flushes_;
-    write_pending(flushes);
-    if (flushes) sync(timings_.log_write);
+    write_batch(flushes_);
     if (trims_.exchange(false)) trim();
   }
   store_.sync();
 }
 
 // The core thread may call this too.
+void Committer::write_batch(bool flushes) {
+  const auto began = std::chrono::steady_clock::now();
+  write_pending(flushes);
+  if (!flushes) return;
+  sync(timings_.log_write);
+  was_sync_slow_ = std::chrono::steady_clock::now() - began > TimeSlice::kLength;
+  charge_wait(syncs_slow_until_, began, kSyncFactor);
+}
+
 void Committer::write_pending(bool sync_follows) {
   if (pending_.empty()) return;
   std::uint64_t bytes = 0;
@@ -191,11 +214,8 @@ void Committer::write_pending(bool sync_follows) {
     const DiskOperation::Scope watched(timings_.log_write);
     store_.append(pending_);
   }
-  const auto took = std::chrono::steady_clock::now() - began;
-  if (should_be_quick && took > TimeSlice::kLength) {
-    slow_until_ = std::max(slow_until_, began - kSlowWriteCredit) + kSlowWriteFactor * took;
-    slow_until_ = std::min(slow_until_, began + took + kSlowWriteDebtMax);
-  }
+  if (should_be_quick && std::chrono::steady_clock::now() - began > TimeSlice::kLength)
+    charge_wait(writes_slow_until_, began, kSlowWriteFactor);
   backlog_bytes_ -= bytes;  // Before the progress report, which makes the core check it.
   note_written(sync_follows);
   pending_.clear();

@@ -1,8 +1,9 @@
 // Committer: the only writer of the write-ahead log. Its writer thread writes all pending records
 // in order, syncs once for all of them (group commit), and reports its progress, after which the
 // core releases the waiting outputs. A sync that nothing waits for runs on a second thread, so that
-// it delays no write. The tables have a third. Waking the writer thread costs more than a small
-// write without a sync, so the core thread may make such a write itself.
+// it delays no write. The tables have a third. Waking the writer thread costs more CPU than a
+// small write, so an idle core thread writes a small batch itself, and also syncs it if the disk is
+// fast.
 // Owned by Runner or LogReceiver. The core thread calls the methods; the callbacks run on any
 // thread.
 #pragma once
@@ -57,15 +58,17 @@ class Committer {
   Committer& operator=(const Committer&) = delete;
 
   // Queues the record for writing to the log. `flush` sets whether each batch is synced at once
-  // from now on, as set_flush() does. A record that needs no sync may wait for wake_writer() or
-  // write_directly().
+  // from now on, as set_flush() does. The record may wait for wake_writer() or write_directly().
   void append(Record&& record, bool flush);
-  // Returns whether records wait for one of the next two methods.
+  // Returns whether records wait for wake_writer() or write_directly().
   [[nodiscard]] bool has_new_records() const { return has_new_records_; }
+  // Returns whether they will be synced at once.
+  [[nodiscard]] bool flushes() const { return flushes_; }
   // Lets the writer thread write the new records.
   void wake_writer();
-  // Writes the new records on this thread, or calls wake_writer() if the write is likely to be
-  // slow. If the write hangs, `spare` runs the core meanwhile, and may even destroy this object.
+  // Writes the new records on this thread, with a sync if one is wanted, or calls wake_writer() if
+  // that is likely to be slow. If the disk hangs, `spare` runs the core meanwhile, and may even
+  // destroy this object.
   void write_directly(SpareThread& spare);
   // Queues changes for writing to the tables. The log must be committed up to their position.
   void write_tables(TableChanges&& changes);
@@ -82,7 +85,9 @@ class Committer {
   [[nodiscard]] std::uint64_t backlog_bytes() const { return backlog_bytes_.load(); }
 
  private:
+  [[nodiscard]] bool is_batch_large() const;
   void run();
+  void write_batch(bool flushes);
   void write_pending(bool sync_follows);
   void note_written(bool sync_follows);
   void trim();
@@ -102,9 +107,12 @@ class Committer {
   std::atomic<bool> stops_{false};
   bool has_new_records_ = false;  // Only the core thread uses it.
 
-  std::mutex writing_;  // Held by the thread that changes the log; guards the next two.
+  std::mutex writing_;  // Held by the thread that changes the log; guards this group.
   std::vector<Record> pending_;
-  std::chrono::steady_clock::time_point slow_until_;  // The core thread does not write before it.
+  // The core thread leaves the writes, or those with a sync, to the writer thread until then.
+  std::chrono::steady_clock::time_point writes_slow_until_;
+  std::chrono::steady_clock::time_point syncs_slow_until_;
+  bool was_sync_slow_ = false;  // The last batch with a sync took longer than a time slice.
 
   std::mutex mutex_;  // Guards this group, and keeps the calls of `progress` in order.
   Lsn appended_;

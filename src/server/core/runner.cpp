@@ -148,8 +148,9 @@ bool Runner::run_step() {
     if (const auto on_stopped = std::exchange(options_.on_stopped, nullptr)) on_stopped();
     return false;
   }
+  const bool has_outputs = std::exchange(has_new_outputs_, false);
   if (active_committer_ != nullptr && active_committer_->has_new_records()) {
-    write_log();
+    write_log(has_outputs);
   } else if (pause_.count() > 0) {
     serve_others();
   } else if (!has_work()) {
@@ -163,9 +164,11 @@ bool Runner::run_step() {
   return true;
 }
 
-// A busy core leaves the write to the writer thread, which can use another processor.
-void Runner::write_log() {
-  if (pause_.count() > 0 || has_work() || spare_->has_loop()) {
+// A busy core leaves the write to the writer thread, which can use another processor. The
+// outputs of the last step may still have to be sent, and must not wait for a sync.
+void Runner::write_log(bool has_outputs) {
+  if (pause_.count() > 0 || has_work() || spare_->has_loop() ||
+      (has_outputs && active_committer_->flushes())) {
     active_committer_->wake_writer();
   } else {
     active_committer_->write_directly(*spare_);
@@ -445,6 +448,7 @@ void Runner::finish() {
 
 void Runner::execute(Outputs&& outputs) {
   if (outputs.empty()) return;
+  has_new_outputs_ = true;
   if (have_one_sink(outputs)) {
     sinks_[connection_sink(outputs.list.front().connection)].execute(std::move(outputs));
     return;

@@ -155,7 +155,7 @@ class Runner {
 
   [[nodiscard]] bool has_work() const;
   bool run_step();
-  void write_log();
+  void write_log(bool has_outputs);
   void run_slice();
   void end_step();
   void blame(std::string_view operation, Instant began);
@@ -210,6 +210,7 @@ class Runner {
   std::vector<std::size_t>
       unreported_events_;  // By sink: processed events that are not reported yet.
   bool has_unreported_events_ = false;
+  bool has_new_outputs_ = false;  // The current step has passed outputs to a sink.
   // Declared last, because their threads use the members above.
   std::optional<Committer> committer_;
   std::optional<BodyReader> body_reader_;

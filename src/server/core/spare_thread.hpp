@@ -1,5 +1,5 @@
-// SpareThread: lets the thread of an event loop make a call that takes microseconds, but can hang,
-// such as a write to the page cache. If the call hangs, the spare thread runs the loop until the
+// SpareThread: lets the thread of an event loop make a call that is normally short, but can hang,
+// such as a small write to the log. If the call hangs, the spare thread runs the loop until the
 // call returns. One thread at a time has the loop, so the loop's data need no lock. Go's runtime
 // treats a blocked system call in the same way.
 //

@@ -87,11 +87,13 @@ TEST_CASE("a record is told to be flushed when it is on the disk, not before") {
   Told told(store);
   Committer committer(store, Config{}, told.callbacks());
   for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
+  committer.wake_writer();
   told.await(100);
   CHECK_FALSE(told.told_too_early);
   CHECK_FALSE(told.fell);
   CHECK(store.last_lsn() == 100);
   committer.append(record_of(101), true);
+  committer.wake_writer();
   told.await(101);
   committer.stop();
   CHECK(committer.backlog_bytes() == 0);
@@ -117,6 +119,7 @@ TEST_CASE("each fsync is measured, with the records that it forced to the disk")
   callbacks.timings = &timings;
   Committer committer(store, Config{}, std::move(callbacks));
   for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
+  committer.wake_writer();
   told.await(100);
   committer.write_tables({});
   committer.stop();
@@ -182,7 +185,7 @@ TEST_CASE("records are written while the periodic sync hangs, and that sync does
   CHECK(syncs == 2);
 }
 
-TEST_CASE("the core thread makes only small writes that need no sync") {
+TEST_CASE("the core thread writes and syncs only small batches") {
   MemoryStore store;
   std::thread::id writer;
   store.before_append = [&] { writer = std::this_thread::get_id(); };
@@ -190,6 +193,7 @@ TEST_CASE("the core thread makes only small writes that need no sync") {
   SpareThread spare = idle_spare();
   Committer committer(store, Config{}, told.callbacks());
   bool is_direct = false;
+  bool is_synced = false;
   SUBCASE("a small record") {
     committer.append(record_of(1), false);
     is_direct = true;
@@ -197,34 +201,49 @@ TEST_CASE("the core thread makes only small writes that need no sync") {
   SUBCASE("a large record") {
     committer.append(record_of(1, 1U << 20U), false);
   }
-  SUBCASE("a record that needs a sync") {
+  SUBCASE("a small record that needs a sync") {
     committer.append(record_of(1), true);
+    is_direct = is_synced = true;
   }
   SUBCASE("a sync is requested before the write") {
     committer.append(record_of(1), false);
     committer.set_flush(true);
+    is_direct = is_synced = true;
+  }
+  SUBCASE("a sync is requested for a record that is too large for that") {
+    committer.append(record_of(1, 100'000), false);
+    committer.set_flush(true);
   }
   if (committer.has_new_records()) committer.write_directly(spare);
+  if (is_synced) CHECK(store.unsynced() == 0);
   told.await(1);  // A direct write is synced later too.
   CHECK((writer == std::this_thread::get_id()) == is_direct);
 }
 
-TEST_CASE("after a slow write, the core thread leaves the next one to the writer thread") {
+TEST_CASE("after a slow write or sync, the core thread leaves the next one to the writer thread") {
   MemoryStore store;
+  bool flush = false;
+  Milliseconds delay = 300ms;
+  SUBCASE("a write") {}
+  SUBCASE("a sync, although the core has time to spare for it") {
+    flush = true;
+    delay = 3ms;
+  }
   std::vector<std::thread::id> writers;
-  store.before_append = [&] {
+  (flush ? store.before_sync : store.before_append) = [&] {
     writers.push_back(std::this_thread::get_id());
-    const auto slow_until = std::chrono::steady_clock::now() + 300ms;
+    const auto slow_until = std::chrono::steady_clock::now() + delay;
     while (writers.size() == 1 && std::chrono::steady_clock::now() < slow_until) continue;
   };
   Told told(store);
   SpareThread spare = idle_spare();
   Committer committer(store, Config{}, told.callbacks());
   for (Lsn lsn = 1; lsn <= 2; ++lsn) {
-    committer.append(record_of(lsn), false);
+    committer.append(record_of(lsn), flush);
     committer.write_directly(spare);
     told.await_written(lsn);
   }
+  committer.stop();
   CHECK(writers.at(0) == std::this_thread::get_id());
   CHECK(writers.at(1) != std::this_thread::get_id());
 }
@@ -275,6 +294,7 @@ TEST_CASE("set_flush() outdoes store.sync, and what waited is forced to the disk
   committer.set_flush(true);
   told.await(1);
   committer.append(record_of(2), true);
+  committer.wake_writer();
   told.await(2);
   committer.set_flush(false);
   committer.append(record_of(3), false);
@@ -343,6 +363,7 @@ TEST_CASE("the log is trimmed to its bound, but never beyond what a crash leaves
   config.store.log_keep_bytes = 1'000;
   Committer committer(store, config, told.callbacks());
   for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
+  committer.wake_writer();
   told.await(100);
   int rounds = 0;
   const auto write_tables_at = [&](Lsn lsn) {
@@ -357,6 +378,7 @@ TEST_CASE("the log is trimmed to its bound, but never beyond what a crash leaves
   // A batch is trimmed after its records were reported: before those of the next one.
   for (Lsn lsn = 101; lsn <= 102; ++lsn) {
     committer.append(record_of(lsn), true);
+    committer.wake_writer();
     told.await(lsn);
   }
   CHECK(store.first_lsn() == 50);

@@ -176,7 +176,10 @@ TEST_CASE("a long step is reported with its operation, and a long wait is no ste
   CHECK(blamed == "a command or a periodic check");
 }
 
-TEST_CASE("the core continues while its own write to the log hangs") {
+namespace {
+
+// Lets the first sync hang, or the first write if `flush` is false.
+void check_hanging_disk(bool flush) {
   asio::io_context io{1};
   const auto guard = asio::make_work_guard(io);
   const Clock clock;
@@ -185,14 +188,15 @@ TEST_CASE("the core continues while its own write to the log hangs") {
   MemoryStore store;
   std::promise<void> disk_responds;
   std::thread::id writer;
-  store.before_append = [&, responds = disk_responds.get_future().share()] {
-    if (store.last_lsn() == 0) writer = std::this_thread::get_id();
+  const auto responds = disk_responds.get_future().share();
+  (flush ? store.before_sync : store.before_append) = [&] {
+    if (writer == std::thread::id()) writer = std::this_thread::get_id();
     responds.wait();
   };
   auto committer =
       std::make_unique<Committer>(store, Config{}, Committer::Callbacks{[](Lsn, Lsn) {}, [] {}});
   runner.set_committer(committer.get());
-  const auto append = [&](Lsn lsn) { committer->append({{{}, lsn, 0}, "record"}, false); };
+  const auto append = [&](Lsn lsn) { committer->append({{{}, lsn, 0}, "record"}, flush); };
   append(1);
   LoopOptions options{.blocked_max = 2ms};
   int stops = 0;
@@ -234,4 +238,14 @@ TEST_CASE("the core continues while its own write to the log hangs") {
   CHECK(writer == std::this_thread::get_id());
   CHECK(store.last_lsn() == 2);
   CHECK(stops == 1);
+}
+
+}  // namespace
+
+TEST_CASE("the core continues while its own write to the log hangs") {
+  check_hanging_disk(false);
+}
+
+TEST_CASE("the core continues while its own sync of the log hangs") {
+  check_hanging_disk(true);
 }
