@@ -99,7 +99,7 @@ struct Facts {
   WitnessFacts witness;            // Valid only while a witness is in use.
   Switchover::Phase switchover{};  // The phase of a planned switchover to the standby.
   // The process was paused for Settings::takeover_gap() or longer while its standby was in sync,
-  // and no later ping has been answered.
+  // `promised_at` was a whole timeout old by then, and no later ping has been answered.
   bool paused = false;
   // The standby's last report was that it lacks a carrier or a gateway.
   bool standby_is_offline = false;

@@ -80,7 +80,10 @@ void PairController::poll() {
 // Records the times at which this node could not have heard its peer.
 void PairController::wake(const PairView& view) {
   const Milliseconds gap = machine_.wake(view.now);
-  if (gap >= settings().takeover_gap()) paused_until_ = view.now;
+  // The gap may include an idle time before the pause, so the standby's promise decides.
+  if (gap >= settings().takeover_gap() && view.feed != nullptr &&
+      view.now - view.feed->status(view.now).promised_at >= settings().heartbeat_timeout)
+    paused_until_ = view.now;
   if (file_.state().role != NodeState::Role::primary) paused_until_ = {};
   if (!view.carrier_gone_at.is_never()) carrier_missed_at_ = view.now;
   if (machine_.awake_since() == view.now && machine_.role() != Role::reconciling)

@@ -30,6 +30,11 @@ TEST_CASE("a default pair loses nothing in a plant, and serves whenever it can")
   wanted == 0 ? check_plants(first_seeds(kSeeds)) : check_plants({wanted, 1}, &std::cout);
 }
 
+TEST_CASE("a primary that is paused for less than 0.4 s while its standby dies continues alone") {
+  for (const std::uint64_t seed : {4145, 4596, 4750, 4821, 6128, 7564, 9956})
+    check_plants({seed, 1});
+}
+
 TEST_CASE("a default pair loses nothing in a plant, with further seeds" *
           doctest::test_suite("slow")) {
   if (number_from("TANDEMQ_SIM_SEED", 0) == 0) check_plants(further_seeds(kSeeds));
