@@ -219,8 +219,16 @@ class Plant {
       return is_fit(index) && stage_.leads(index) && released != before &&
              released.term == node(index).end().term;
     };
-    stage_.within(limit - kFaultTakesEffect, "clients are served",
-                  [&] { return acknowledges(kA) || acknowledges(kB); });
+    // The clients come and go at random, and once in a while all are quiet for the whole time.
+    const Instant deadline = world().now + limit - kFaultTakesEffect;
+    const auto has_had_no_work = [&](NodeIndex index) {
+      return world().now >= deadline && is_fit(index) && stage_.leads(index) &&
+             node(index).serves() && !node(index).holds_back() &&
+             node(index).feed().committed() == node(index).end().lsn;
+    };
+    stage_.within(limit - kFaultTakesEffect, "clients are served", [&] {
+      return acknowledges(kA) || acknowledges(kB) || has_had_no_work(kA) || has_had_no_work(kB);
+    });
   }
 
   PairStage& stage_;
