@@ -31,7 +31,7 @@ TEST_CASE("a default pair loses nothing in a plant, and serves whenever it can")
 }
 
 TEST_CASE("a primary that is paused for less than 0.4 s while its standby dies continues alone") {
-  for (const std::uint64_t seed : {4145, 4596, 4750, 4821, 6128, 7564, 9956})
+  for (const std::uint64_t seed : {4145U, 4596U, 4750U, 4821U, 6128U, 7564U, 9956U})
     check_plants({seed, 1});
 }
 
