@@ -291,6 +291,7 @@ void LogReceiver::note_in_sync() {
 
 // The primary repeats its status, so a note that cannot be written now is written later.
 void LogReceiver::note_commit_report() {
+  if (node_.is_follower()) return;  // A follower gets only committed records.
   if (stopped_ || disk_late_ || standby_.phase() != Standby::Phase::following) return;
   std::pair note{standby_.term_seen(), pair_.peer_status().peer_report(Report::Kind::flushes)};
   if (note == noted_report_) return;
