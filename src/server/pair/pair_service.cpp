@@ -255,7 +255,7 @@ void PairService::watch_blocker() {
       !leaves && is_blocked_only_by_api(role, facts, faults, controller_.settings(), now);
   const bool at_once =
       !faults.listeners.empty() || facts.rules_differ || leaves || found == failover::kDiskBlocker;
-  if (blocker_.update(std::move(found), at_once, leads, now)) peer_status_.resend();
+  if (blocker_.update(std::move(found), at_once, leads, now)) report_blocker();
   const bool may_be_blocked = !(leads ? peer_status_.blocker() : blocker_.value()).text.empty();
   const failover::Verdict verdict =
       may_be_blocked ? status().failover.verdict : failover::Verdict{};
@@ -264,6 +264,13 @@ void PairService::watch_blocker() {
   if (std::exchange(logged_blocker_, text) != text && !text.empty() && faults.listeners.empty())
     node_.log->warn("{} could not take over: {}", leads ? controller_.peer().node : "this node",
                     text);
+}
+
+// A standby does not wait for the next ping. Otherwise its status could already be healthy while
+// the primary still refuses a switchover.
+void PairService::report_blocker() {
+  peer_status_.resend();
+  if (!links_.leads()) links_.receiver().send_frames();
 }
 
 void PairService::watch_client_network() {
@@ -411,8 +418,7 @@ void PairService::tickle_clients() {
 void PairService::begin_stop(bool exits) {
   if (exits && !links_.leads() && !node_.is_follower()) {
     blocker_.update(failover::kShuttingDown, true, false, node_.clock.now());
-    peer_status_.resend();
-    links_.receiver().send_frames();
+    report_blocker();
   }
   if (tickler_) tickler_->stop();
   controller_.release();

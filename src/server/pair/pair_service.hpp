@@ -157,6 +157,7 @@ class PairService {
   [[nodiscard]] std::string waits_for() const;
   void log_wait();
   void watch_blocker();
+  void report_blocker();
   void watch_client_network();
   [[nodiscard]] Readiness readiness() const;
   void follow_primary_clock(Milliseconds ahead);

@@ -46,6 +46,16 @@ def test_a_standby_whose_port_is_taken_does_not_take_over(pair):
     cluster.await_takeover()
 
 
+def test_the_primary_learns_between_two_pings_that_a_fault_has_ended(pair):
+    cluster = pair("--heartbeat.interval_ms=10000")
+    cluster.await_sync()
+    a, b = cluster.primary, cluster.standby
+    with listening(b.port):
+        a.await_text("b could not take over")
+    cluster.until(lambda: b.ask("health")["ready"], "b to notice")
+    cluster.switch_over(a)
+
+
 def test_restart_ends_if_the_standby_refuses_to_lead(pair, tmp_path, monkeypatch):
     # The check of /etc/tandemq needs the installed package; tests/e2e/packages covers it.
     (tmp_path / "runuser").symlink_to("/bin/true")
