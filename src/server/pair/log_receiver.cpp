@@ -293,11 +293,14 @@ void LogReceiver::note_in_sync() {
 void LogReceiver::note_commit_report() {
   if (node_.is_follower()) return;  // A follower gets only committed records.
   if (stopped_ || disk_late_ || standby_.phase() != Standby::Phase::following) return;
-  std::pair note{standby_.term_seen(), pair_.peer_status().peer_report(Report::Kind::flushes)};
-  if (note == noted_report_) return;
-  if (const auto noted = note_following(config_.data_dir, note.first, note.second); !noted)
-    return log_->warn("replication: {}", noted.error().text);
-  noted_report_ = std::move(note);
+  CommitReport report{standby_.term_seen(), pair_.peer_status().peer_report(Report::Kind::flushes)};
+  node_.disk.run(
+      [report = std::move(report), last = noted_report_, log = log_, directory = config_.data_dir] {
+        if (report == *last) return;
+        if (const auto noted = note_following(directory, report.first, report.second); !noted)
+          return log->warn("replication: {}", noted.error().text);
+        *last = report;
+      });
 }
 
 Result<void> LogReceiver::export_tail(Lsn fork, Term term_seen) {

@@ -102,6 +102,8 @@ class LogReceiver {
   [[nodiscard]] const std::optional<Snapshot>& snapshot() const { return snapshot_; }
 
  private:
+  using CommitReport = std::pair<Term, std::string>;
+
   void append_records();
   void drain();
   void execute(StandbyAction&& demand);
@@ -141,7 +143,8 @@ class LogReceiver {
   ClientMirror clients_;
   std::string last_close_reason_;  // The reason why the last link was closed.
   std::string sync_error_;
-  std::pair<Term, std::string> noted_report_;  // The arguments of the last note_following().
+  // The arguments of the last note_following(). Only the DiskGuard's thread uses them.
+  const std::shared_ptr<CommitReport> noted_report_ = std::make_shared<CommitReport>();
   Contact earlier_contact_;
   bool is_welcome_ = false;  // Whether the last frame of standby_ came from a primary.
   Instant retry_sync_at_;    // The earliest retry of a full sync that lacked space or failed.

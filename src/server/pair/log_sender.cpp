@@ -142,9 +142,11 @@ void LogSender::apply_quorum_change(Instant now) {
   feed_.confirm_change(now);
   if (change == QuorumChange::alone) {
     log_->warn("replication: this node continues alone; each commit waits for its own disk");
-    const auto noted =
-        note_alone(node_.config().data_dir, node_.file.state().term_seen, feed_.next_message_ids());
-    if (!noted) log_->warn("replication: {}", noted.error().text);
+    node_.disk.run([directory = node_.config().data_dir, term = node_.file.state().term_seen,
+                    ids = feed_.next_message_ids(), log = log_] {
+      if (const auto noted = note_alone(directory, term, ids); !noted)
+        log->warn("replication: {}", noted.error().text);
+    });
   } else {
     log_->info("replication: {} is in sync", peer_);
   }

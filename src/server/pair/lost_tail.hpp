@@ -5,7 +5,7 @@
 //   u64 checksum of the rest | the term | varint end | u64 its chain | (varint LSN | varint id)...
 //
 // Without the file, more data count as acknowledged or as diverged, so nothing is lost.
-// Any thread, but only one at a time writes.
+// Any thread may read. Once the node has started, only the DiskGuard's thread writes.
 #pragma once
 
 #include "base/result.hpp"
