@@ -226,9 +226,10 @@ class Plant {
              node(index).serves() && !node(index).holds_back() &&
              node(index).feed().committed() == node(index).end().lsn;
     };
-    stage_.within(limit - kFaultTakesEffect, "clients are served", [&] {
-      return acknowledges(kA) || acknowledges(kB) || has_had_no_work(kA) || has_had_no_work(kB);
-    });
+    const auto is_served = [&] { return acknowledges(kA) || acknowledges(kB); };
+    stage_.within(limit - kFaultTakesEffect, "clients are served",
+                  [&] { return is_served() || has_had_no_work(kA) || has_had_no_work(kB); });
+    if (!is_served()) stage_.within(kOutageMax, "the next client is served", is_served);
   }
 
   PairStage& stage_;
