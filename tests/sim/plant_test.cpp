@@ -1,12 +1,14 @@
 // The pair of `pair create` under random faults; see plant.hpp. The variables of pair_test.cpp
 // choose the seeds.
 #include "tests/sim/plant.hpp"
+#include "tests/sim/pair_stage.hpp"
 #include "tests/sim/seeds.hpp"
 
 #include <iostream>
 
 #include <doctest/doctest.h>
 
+using namespace std::chrono_literals;
 using namespace tandemq::sim;
 
 namespace {
@@ -31,8 +33,20 @@ TEST_CASE("a default pair loses nothing in a plant, and serves whenever it can")
 }
 
 TEST_CASE("a primary that is paused for less than 0.4 s while its standby dies continues alone") {
-  for (const std::uint64_t seed : {4145U, 4596U, 4750U, 4821U, 6128U, 7564U, 9956U})
-    check_plants({seed, 1});
+  PairScenario scenario;
+  scenario.script = [](PairStage& stage) {
+    stage.pass(2s);  // The pair becomes calm, and is then polled less often.
+    stage.lose_power(kB);
+    stage.pause(kA);
+    stage.pass(300ms + stage.below(60ms));
+    stage.go_on(kA);
+    stage.keeps_leading(kA, 3s);
+    stage.acknowledges_within(15s);
+  };
+  for (const Setting setting : {Setting::heartbeat, Setting::gateway})
+    for (std::uint64_t seed = 1; seed <= kSeeds / 16; ++seed)
+      for (const std::string& finding : PairStage(scenario, setting, seed).play().findings)
+        FAIL_CHECK(name_of(setting), ", seed ", seed, ": ", finding);
 }
 
 TEST_CASE("a default pair loses nothing in a plant, with further seeds" *
