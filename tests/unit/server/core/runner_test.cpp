@@ -249,3 +249,26 @@ TEST_CASE("the core continues while its own write to the log hangs") {
 TEST_CASE("the core continues while its own sync of the log hangs") {
   check_hanging_disk(true);
 }
+
+TEST_CASE("the core leaves a sync to the writer thread while it has an output to send") {
+  BusyCore core;
+  MemoryStore store;
+  std::thread::id syncer;
+  store.before_sync = [&] {
+    if (syncer == std::thread::id()) syncer = std::this_thread::get_id();
+    core.io.stop();
+  };
+  Committer committer(store, Config{}, {[](Lsn, Lsn) {}, [] {}});
+  core.runner.set_committer(&committer);
+  std::vector<Event> events = connect_events();
+  events.back() = Received{kBusyClient, mqtt::Disconnect{}};  // Closing needs no commit.
+  core.runner.run_events(0, events);
+  committer.append({{{}, 1, 0}, "record"}, true);
+
+  core.run();
+  core.runner.set_committer(nullptr);
+  committer.stop();
+
+  CHECK(syncer != std::this_thread::get_id());
+  CHECK(store.last_lsn() == 1);
+}
