@@ -64,8 +64,8 @@ tandemq writes persistent messages to disk, and in a pair it also replicates the
 **Where tandemq loses:**
 
 - **Many quiet devices.** This is the typical load in a plant. A single node uses less CPU than
-  Mosquitto, but a new pair (`flushed`) uses about 1.1 times as much. With `written`, which commits
-  more often, a pair uses about twice as much.
+  Mosquitto, but a new pair (`flushed`) uses about 1.2 times as much. With `written`, which commits
+  more often, a pair uses about 1.5 times as much.
 - **Latency.** Mosquitto acknowledges a message from memory, many times faster than tandemq can
   commit it for a persistent session.
 - **Large payloads.** A pair uses about six times as much CPU as Mosquitto, because it encrypts the
