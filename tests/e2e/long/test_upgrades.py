@@ -2,6 +2,7 @@
 
 import time
 
+from support import openapi
 from support.packages import built_package, previous_package, with_epoch
 from support.plant import variants
 from support.upgrades import upgrade_in_any_order
@@ -26,6 +27,7 @@ def test_a_pair_of_the_preview_is_upgraded_node_by_node(plant, layout, first, tm
         node.install(package)
         pair.roles()
         node.run("cmp", f"/proc/{node.unit('MainPID')[0]}/exe", "/usr/sbin/tandemqd")
+        openapi.mismatches.clear()  # The preview's responses lack the fields that were added since.
         for _ in range(2):
             primary, standby = pair.roles()
             primary.power_off()
