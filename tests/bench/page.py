@@ -130,7 +130,11 @@ def version_of(program, option):
 
 
 def file_system():
-    return output_of("findmnt", "-n", "-o", "FSTYPE", "-T", tempfile.gettempdir())
+    kind, number = output_of("findmnt", "-nf", "-o", "FSTYPE,MAJ:MIN", "-T",
+                             tempfile.gettempdir()).split()
+    device = pathlib.Path("/sys/dev/block", number).resolve().name
+    lacks_journal = kind == "ext4" and not any(pathlib.Path("/proc/fs/jbd2").glob(f"{device}-*"))
+    return "ext4 without a journal" if lacks_journal else kind
 
 
 def unmet_requirements(run):

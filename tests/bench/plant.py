@@ -37,9 +37,10 @@ DISK_METHOD = """
 ## Disk writes
 
 The table shows the bytes that reach the block device of each node, extrapolated from a few seconds
-to a day. They depend on the file system. In the *home load*, 20 clients update 200 retained topics
-at QoS 0, 20 times per second in total. [Tuning](../guides/tuning.md#small-devices) explains how to
-estimate and reduce flash wear.
+to a day. They depend on the file system: without a journal, ext4 also writes the inode with each
+flush, which adds about 60% once the log recycles its segments. In the *home load*, 20 clients
+update 200 retained topics at QoS 0, 20 times per second in total.
+[Tuning](../guides/tuning.md#small-devices) explains how to estimate and reduce flash wear.
 
 """
 SATURATION_METHOD = """\
