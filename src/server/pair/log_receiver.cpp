@@ -221,13 +221,14 @@ void LogReceiver::drain() {
 
 void LogReceiver::send_frames() {
   const std::vector<Frame> frames = standby_.take_frames();
-  if (!link_ || !link_->is_open()) return;
-  // The status goes first, because the first acknowledgement may admit this node.
-  if (standby_.phase() != Standby::Phase::greeting) {
-    for (const Frame& frame : pair_.peer_status().frames_to_send(clock_.now())) link_->send(frame);
-    for (const Frame& frame : pair_.bridge_probe().frames_to_send(true)) link_->send(frame);
-  }
-  link_->send_now(frames);
+  send_status();  // First, because the first acknowledgement may admit this node.
+  if (link_ && link_->is_open()) link_->send_now(frames);
+}
+
+void LogReceiver::send_status() {
+  if (!link_ || !link_->is_open() || standby_.phase() == Standby::Phase::greeting) return;
+  for (const Frame& frame : pair_.peer_status().frames_to_send(clock_.now())) link_->send(frame);
+  for (const Frame& frame : pair_.bridge_probe().frames_to_send(true)) link_->send(frame);
 }
 
 void LogReceiver::execute(StandbyAction&& demand) {

@@ -59,8 +59,8 @@ class LogReceiver {
   Result<void> request_switchover();
   // Declines the primary's offer to hand over, if the link of that offer is still open.
   void decline(const std::string& reason);
-  // Sends the frames that are due to the primary, including this node's status.
-  void send_frames();
+  // Sends this node's status to the primary if it is due, but no acknowledgement.
+  void send_status();
   // Stops following, and returns the link without closing it; null if there is none.
   [[nodiscard]] PeerConnector::Link release_link();
   // Closes the link, and writes all received records to disk. The State is then at the Standby's
@@ -106,6 +106,7 @@ class LogReceiver {
 
   void append_records();
   void drain();
+  void send_frames();
   void execute(StandbyAction&& demand);
   Result<void> export_tail(Lsn fork, Term term_seen);
   void forget_export();

@@ -270,7 +270,7 @@ void PairService::watch_blocker() {
 // the primary still refuses a switchover.
 void PairService::report_blocker() {
   peer_status_.resend();
-  if (!links_.leads()) links_.receiver().send_frames();
+  if (!links_.leads()) links_.receiver().send_status();
 }
 
 void PairService::watch_client_network() {
