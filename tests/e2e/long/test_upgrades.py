@@ -28,6 +28,7 @@ def test_a_pair_of_the_preview_is_upgraded_node_by_node(plant, layout, first, tm
         pair.roles()
         node.run("cmp", f"/proc/{node.unit('MainPID')[0]}/exe", "/usr/sbin/tandemqd")
         openapi.mismatches.clear()  # The preview's responses lack the fields that were added since.
+        assert node.status() and not openapi.mismatches
         for _ in range(2):
             primary, standby = pair.roles()
             primary.power_off()
