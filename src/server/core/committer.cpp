@@ -163,8 +163,12 @@ void Committer::sync(DiskOperation& operation) {
   sync_at_.reset();
   if (flushed_ == appended_) return;
   const Lsn last = appended_;
+  const Lsn flushed = flushed_;
   const std::size_t records = std::exchange(unsynced_, 0);
   lock.unlock();
+  // A standby or follower that keeps up gets its records from memory; the archive reads them all.
+  store_.set_log_has_readers(callbacks_.archived ||
+                             (callbacks_.followed && callbacks_.followed() <= flushed));
   const auto began = std::chrono::steady_clock::now();
   {
     const DiskOperation::Scope watched(operation);

@@ -73,6 +73,7 @@ class RocksStore final : public Store {
   void append(std::span<const Record> records) override { wal_->append(records); }
   [[nodiscard]] bool append_syncs() const override { return wal_->append_syncs(); }
   void sync() override { wal_->sync(); }
+  void set_log_has_readers(bool has_readers) override { wal_->set_has_readers(has_readers); }
   Result<void> read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const override;
   void trim(Lsn before) override;
   void cut(Lsn from) override;

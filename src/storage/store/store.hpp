@@ -53,6 +53,8 @@ class Store {
   [[nodiscard]] virtual bool append_syncs() const { return false; }
   // Syncs all appended records to disk, and blocks until that is done.
   virtual void sync() = 0;
+  // Sets whether the records will soon be read, and should therefore stay in the page cache.
+  virtual void set_log_has_readers(bool /*has_readers*/) {}
   // Syncs the log and flushes the tables, so that tables_flushed_lsn() is their current position.
   // Blocks until that is done.
   virtual void flush_tables() = 0;

@@ -30,7 +30,10 @@ constexpr std::size_t kZeroedBytes = 64U << 10U;  // The zeros that are prealloc
 // For larger syncs, such as the periodic ones of a pair, the zeros cost more than they save.
 constexpr std::uint64_t kSmallSyncBytes = 8'192;
 constexpr std::uint64_t kLargeGroupBytes = 16'384;
-constexpr std::uint64_t kAllocatedBytes = 1U << 20U;  // The space that is allocated after one.
+constexpr std::uint64_t kAllocatedGroups = 32;  // Space for this many follows a large group.
+constexpr std::uint64_t kAllocatedBytesMax = 8U << 20U;
+constexpr std::uint64_t kLargeSyncBytes = 256U << 10U;
+constexpr std::uint64_t kEvictedBytes = 4U << 20U;  // The unit in which pages leave the cache.
 
 // Aligned, so that a write of whole pages cannot be interrupted within one of them.
 alignas(kWalPageBytes) constexpr std::array<char, kZeroedBytes> kZeros{};
@@ -51,6 +54,16 @@ Descriptor ensure_open(const std::string& path, int flags) {
 
 void sync_path(const std::string& path) {
   ensure_done(::fsync(ensure_open(path, O_RDONLY).number()) == 0);
+}
+
+// After a large sync of the `bytes` before `end`, drops the file's pages from the page cache, so
+// that the next writes reuse their memory. Fresh pages cost far more, above all in a virtual
+// machine that returns free memory to its host. PostgreSQL does the same with a WAL that has no
+// readers. The last pages stay, or the next write would have to read them.
+void evict_synced(const Descriptor& file, std::uint64_t end, std::uint64_t bytes) {
+  const std::uint64_t rest = end % kEvictedBytes;
+  if (bytes < kLargeSyncBytes || bytes <= rest || end == rest) return;
+  ::posix_fadvise(file.number(), 0, static_cast<off_t>(end - rest), POSIX_FADV_DONTNEED);
 }
 
 std::uint64_t new_salt() {
@@ -174,7 +187,8 @@ void Wal::zero_ahead(std::uint64_t end) {
 // changing the size of the file. Otherwise ext4 reserves space for each 4 KB separately.
 void Wal::allocate_ahead(std::uint64_t offset, std::uint64_t end) {
   if (end <= allocated_end_) return;
-  allocated_end_ = std::clamp(options_.segment_bytes, end, end + kAllocatedBytes);
+  const std::uint64_t ahead = std::min(kAllocatedGroups * (end - offset), kAllocatedBytesMax);
+  allocated_end_ = std::clamp(options_.segment_bytes, end, end + ahead);
   // A failure is harmless, because the write then allocates its own blocks.
   std::ignore = ::fallocate(newest_->number(), FALLOC_FL_KEEP_SIZE, static_cast<off_t>(offset),
                             static_cast<off_t>(allocated_end_ - offset));
@@ -224,16 +238,19 @@ void Wal::sync() {
   last_sync_bytes_ = appended - std::exchange(appended_at_sync_, appended);
   std::shared_ptr<const Descriptor> newest;
   Lsn last = 0;
+  std::uint64_t end = 0;
   {
     const std::scoped_lock lock(mutex_);
+    if (!newest_) return;
     newest = newest_;
     last = last_lsn();
+    end = segments_.back().size;
   }
-  if (!newest) return;
   ensure_done(::fdatasync(newest->number()) == 0);
   Lsn before = synced_lsn_.load();
   while (before < last && !synced_lsn_.compare_exchange_weak(before, last)) continue;
   ensure_done(write_end());
+  if (!has_readers_) evict_synced(*newest, end, last_sync_bytes_);
 }
 
 // Updates log-end, but claims no record after `limit`. Returns false and sets errno on failure.

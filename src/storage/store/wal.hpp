@@ -70,6 +70,9 @@ class Wal {
   }
   // Syncs all appended records to disk, and blocks until that is done.
   void sync();
+  // Sets whether the records will soon be read. If not, large syncs drop them from the page cache.
+  // Any thread.
+  void set_has_readers(bool has_readers) { has_readers_ = has_readers; }
   // Calls `visit` with each record from `from` on, until it returns false. Fails if a record has
   // been trimmed or is unreadable.
   Result<void> read(Lsn from, const Visit& visit) const;
@@ -184,6 +187,7 @@ class Wal {
   std::uint64_t appended_at_sync_ = 0;
   std::atomic<std::uint64_t> last_sync_bytes_{0};  // The bytes that the last sync covered.
 
+  std::atomic<bool> has_readers_{true};
   std::atomic<Lsn> first_lsn_{1};
   std::atomic<Lsn> last_lsn_{0};
   std::atomic<Lsn> synced_lsn_{0};

@@ -309,6 +309,28 @@ TEST_CASE("set_flush() outdoes store.sync, and what waited is forced to the disk
   CHECK_FALSE(told.fell);
 }
 
+TEST_CASE("the log has readers only with an archive, or while a standby is behind") {
+  const auto has_readers = [](std::function<Lsn()> archived, std::function<Lsn()> followed) {
+    MemoryStore store;
+    Told told(store);
+    Committer::Callbacks callbacks = told.callbacks();
+    callbacks.archived = std::move(archived);
+    callbacks.followed = std::move(followed);
+    Committer committer(store, Config{}, std::move(callbacks));
+    for (Lsn lsn = 1; lsn <= 3; ++lsn) {
+      committer.append(record_of(lsn), true);
+      committer.wake_writer();
+      told.await(lsn);
+    }
+    return store.log_has_readers.load();
+  };
+  const auto from = [](Lsn lsn) { return [lsn] { return lsn; }; };
+  CHECK_FALSE(has_readers(nullptr, nullptr));
+  CHECK_FALSE(has_readers(nullptr, from(3)));  // The newest record is on its way.
+  CHECK(has_readers(nullptr, from(2)));
+  CHECK(has_readers(from(3), from(3)));
+}
+
 TEST_CASE("the log keeps what a standby needs, as far as replication.log_keep_bytes allows") {
   MemoryStore store;
   Told told(store);

@@ -9,6 +9,7 @@
 #include "storage/store/store.hpp"
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -27,9 +28,11 @@ class MemoryStore final : public Store {
   // Optional; set them before any thread uses the store.
   std::function<void()> before_append;
   std::function<void()> before_sync;
+  std::atomic<bool> log_has_readers{true};
 
   void append(std::span<const Record> records) override;
   void sync() override;
+  void set_log_has_readers(bool has_readers) override { log_has_readers = has_readers; }
   Result<void> read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const override;
   void trim(Lsn before) override;
   void cut(Lsn from) override;

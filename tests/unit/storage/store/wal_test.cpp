@@ -14,6 +14,8 @@
 #include <vector>
 
 #include <doctest/doctest.h>
+#include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 
 namespace tandemq {
@@ -73,6 +75,18 @@ bool holds(const Wal& log, Lsn first, Lsn last) {
   for (const auto& [lsn, bytes] : content)
     if (bytes != bytes_of(lsn)) return false;
   return content.size() == last + 1 - first && (content.empty() || content.front().first == first);
+}
+
+// Returns for each page of the file whether the page cache has it.
+std::vector<bool> cached_pages(const fs::path& path) {
+  const std::size_t size = fs::file_size(path);
+  const Descriptor file = Descriptor::open(path, O_RDONLY);
+  void* const mapped = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file.number(), 0);
+  REQUIRE(mapped != MAP_FAILED);
+  std::vector<unsigned char> pages((size - 1) / static_cast<std::size_t>(::getpagesize()) + 1);
+  CHECK(::mincore(mapped, size, pages.data()) == 0);
+  ::munmap(mapped, size);
+  return {pages.begin(), pages.end()};
 }
 
 std::vector<fs::path> files_of(const std::string& directory) {
@@ -279,22 +293,26 @@ TEST_CASE("a record in pieces is read back whole, even with more pieces than one
   CHECK((content_of(*opened(directory.path())) == expected));
 }
 
-TEST_CASE("large groups allocate space ahead, but not beyond 1 MB or the end of the segment") {
-  constexpr std::int64_t kGroupBytes = 100'000;
-  constexpr std::int64_t kSlackBytes = 70'000;  // For the rounding to blocks.
-  const TempDirectory directory("/dev/shm");    // XFS would allocate more, and ZFS nothing.
-  const auto log = Wal::open({directory.path(), nullptr, 30 * kGroupBytes}).value();
-  for (Lsn lsn = 1; lsn <= 60; ++lsn) {
-    log->append(std::vector{record_of(lsn, noise(lsn, kGroupBytes))});
-    struct stat file = {};
-    REQUIRE(::stat(files_of(directory.path()).back().c_str(), &file) == 0);
-    const auto groups = static_cast<std::int64_t>((lsn - 1) % 30 + 1);
-    CHECK(file.st_size / kGroupBytes == groups);
-    const std::int64_t unused = file.st_blocks * 512 - file.st_size;
-    CHECK(unused < (groups < 30 ? 1 << 20 : 0) + kSlackBytes);
-    if (groups == 1) CHECK(unused >= 1 << 20);
+TEST_CASE("large groups allocate space for 32 more, but at most 8 MB or the rest of the segment") {
+  constexpr std::int64_t kSlackBytes = 70'000;  // For the headers and the rounding to blocks.
+  constexpr std::int64_t kGroups = 40;          // In each segment.
+  for (const std::int64_t group_bytes : {100'000, 300'000}) {
+    const std::int64_t ahead = std::min<std::int64_t>(32 * group_bytes, 8 << 20);
+    const auto size = static_cast<std::size_t>(group_bytes);
+    const TempDirectory directory("/dev/shm");  // XFS would allocate more, and ZFS nothing.
+    const auto log = Wal::open({directory.path(), nullptr, kGroups * size}).value();
+    for (Lsn lsn = 1; lsn <= kGroups + 1; ++lsn) {
+      log->append(std::vector{record_of(lsn, noise(lsn, size))});
+      struct stat file = {};
+      REQUIRE(::stat(files_of(directory.path()).back().c_str(), &file) == 0);
+      const auto groups = static_cast<std::int64_t>((lsn - 1) % kGroups + 1);
+      CHECK(file.st_size / group_bytes == groups);
+      const std::int64_t unused = file.st_blocks * 512 - file.st_size;
+      CHECK(unused < (groups < kGroups ? ahead : 0) + kSlackBytes);
+      if (groups == 1) CHECK(unused >= ahead);
+    }
+    CHECK(content_of(*log).size() == kGroups + 1);
   }
-  CHECK(content_of(*log).size() == 60);
 }
 
 TEST_CASE("after a power loss, an unwritten sector in unsynced records is the end of the log") {
@@ -516,6 +534,31 @@ TEST_CASE("a segment is synced before the next one begins") {
     log->append(std::vector{record_of(lsn, noise(lsn, kSegmentBytes))});  // Fills a segment.
     CHECK(log->synced_lsn() == lsn - 1);
   }
+}
+
+TEST_CASE("large syncs drop the log from the page cache, unless it has readers") {
+  const auto pages_after = [](std::size_t record_bytes, bool has_readers) {
+    const TempDirectory directory("/var/tmp");  // /tmp may be a tmpfs, whose pages always stay.
+    const auto log = Wal::open({directory.path(), nullptr}).value();
+    log->set_has_readers(has_readers);
+    LogContent written;
+    for (Lsn lsn = 1; log->bytes() < 9'000'000; ++lsn) {
+      written.emplace_back(lsn, noise(lsn, record_bytes));
+      log->append(std::vector{record_of(lsn, written.back().second)});
+      log->sync();
+    }
+    std::vector<bool> pages = cached_pages(files_of(directory.path()).back());
+    CHECK((content_of(*log) == written));
+    return pages;
+  };
+  const auto mostly_cached = [](const std::vector<bool>& pages) {
+    return std::ranges::count(pages, true) > std::ssize(pages) / 2;
+  };
+  const std::vector<bool> evicted = pages_after(300'000, false);
+  CHECK_FALSE(mostly_cached(evicted));
+  CHECK(evicted.back());  // The next record continues this page.
+  CHECK(mostly_cached(pages_after(300'000, true)));
+  CHECK(mostly_cached(pages_after(100'000, false)));
 }
 
 }  // namespace tandemq
