@@ -3,9 +3,13 @@
 #include <algorithm>
 
 namespace tandemq {
+namespace {
+
+constexpr std::uint64_t kMegabyte = 1U << 20U;
+
+}  // namespace
 
 BufferSizes buffer_sizes(const MemoryConfig& memory) {
-  constexpr std::uint64_t kMegabyte = 1U << 20U;
   constexpr std::uint64_t kLimitMin = 64 * kMegabyte;  // Smaller buffers would save little.
   const std::uint64_t limit =
       memory.max_bytes == 0 ? UINT64_MAX : std::max(memory.max_bytes, kLimitMin);
@@ -22,6 +26,15 @@ BufferSizes buffer_sizes(const MemoryConfig& memory) {
   sizes.connect_input_bytes = std::min(32 * kMegabyte, limit / 16);
   sizes.input_bytes = std::min(256 * kMegabyte, limit / 4);
   sizes.handshake_bytes = std::min(512 * kMegabyte, limit / 16);
+  return sizes;
+}
+
+BufferSizes buffer_sizes(const MemoryConfig& memory, const StoreConfig& store) {
+  BufferSizes sizes = buffer_sizes(memory);
+  if (store.low_bytes >= StoreConfig().low_bytes) return sizes;
+  const std::uint64_t bytes_max = std::max(store.low_bytes / 16, kMegabyte);
+  sizes.unwritten_bytes = std::min(sizes.unwritten_bytes, bytes_max);
+  sizes.memtable_bytes = std::min(sizes.memtable_bytes, bytes_max);
   return sizes;
 }
 

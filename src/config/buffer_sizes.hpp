@@ -25,5 +25,8 @@ struct BufferSizes {
 // Returns the sizes of the buffers and caches as shares of `memory.max_bytes`, where 0 means no
 // limit. To follow the limit of the cgroup or the machine, pass the result of with_memory_limit().
 BufferSizes buffer_sizes(const MemoryConfig& memory);
+// The same, but the buffers of the tables also fit a small `store.low_bytes`. Their content still
+// has to be written after the broker has begun to refuse new messages.
+BufferSizes buffer_sizes(const MemoryConfig& memory, const StoreConfig& store);
 
 }  // namespace tandemq

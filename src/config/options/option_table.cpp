@@ -259,7 +259,8 @@ constexpr ConfigOption kRows[] = {
     {"store.low_bytes", FIELD(store.low_bytes), size(0, kKilo* kGiga), kAfterRestart,
      "The free disk space below which the broker refuses messages that it would have to store "
      "(0x97; MQTT 3 clients wait), new persistent sessions, and their subscriptions. It accepts "
-     "them again as soon as there is space. Unless you set it, it is at most 1/4 of the disk."},
+     "them again as soon as there is space. Unless you set it, it is at most 1/4 of the disk. A "
+     "value below the default also shrinks the buffers of the tables, which must fit into it."},
     {"store.min_free_bytes", FIELD(store.min_free_bytes), size(0, kKilo* kGiga), kAfterRestart,
      "The free disk space that a node needs in order to start. Unless you set it, it is at most "
      "1/16 of the disk, and at most store.low_bytes."},

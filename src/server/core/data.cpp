@@ -188,7 +188,7 @@ class Opener {
   }
 
   const Config& config_;
-  const BufferSizes buffers_ = buffer_sizes(with_memory_limit(config_).memory);
+  const BufferSizes buffers_ = buffer_sizes(with_memory_limit(config_).memory, config_.store);
   Logger& log_;
   const std::function<void(const std::string&)>& progress_;
   std::vector<Damage> skipped_;

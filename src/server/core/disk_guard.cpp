@@ -20,6 +20,9 @@ namespace {
 constexpr Milliseconds kDiskPoll = 100ms;
 // In 200 ms a fast disk writes about 200 MB. With less room than that, each poll checks the space.
 constexpr std::uint64_t kBytesPerCheck = 200U << 20U;
+// While that room changes by so much between two checks, the next one does not wait for a poll.
+constexpr std::uint64_t kBurstBytes = 1U << 20U;
+constexpr Milliseconds kBurstCheck = 10ms;
 constexpr std::uint64_t kPollsPerCheck = 2;
 constexpr std::uint64_t kPollsPerSync = 50;      // More syncs would wear out an SD card.
 constexpr std::uint64_t kChecksPerReclaim = 10;  // Every one or two seconds.
@@ -54,7 +57,8 @@ DiskGuard::DiskGuard(asio::io_context& io, const Config& config, const CommitTim
       stall_limit_(std::max(config.replication.timeout, kStallMin)),
       writes_(writes),
       callbacks_(std::move(callbacks)),
-      timer_(io) {}
+      timer_(io),
+      burst_timer_(io) {}
 
 DiskGuard::~DiskGuard() {
   worker_.finish();
@@ -131,8 +135,11 @@ void DiskGuard::check_quietly() {
     const std::uint64_t bytes = check_space();
     const bool written = write_probe(mark, false);
     if (written && bytes >= config_.low_bytes) {
-      free_bytes_ = bytes;
+      const std::uint64_t before = free_bytes_.exchange(bytes);
       is_checking_quietly_ = false;
+      const std::uint64_t change = std::max(before, bytes) - std::min(before, bytes);
+      if (bytes < kBytesPerCheck && change >= kBurstBytes)
+        asio::post(io_, [this] { check_soon(); });
       return;
     }
     asio::post(io_, [this, bytes, written] {
@@ -140,6 +147,14 @@ void DiskGuard::check_quietly() {
       probe_failed_ = !written;
       set_free_bytes(bytes);
     });
+  });
+}
+
+void DiskGuard::check_soon() {
+  burst_timer_.expires_after(kBurstCheck);
+  burst_timer_.async_wait([this](const asio::error_code& error) {
+    if (!error && !low_ && !probe_failed_ && !is_checking_ && !is_checking_quietly_)
+      check_quietly();
   });
 }
 

@@ -89,6 +89,7 @@ class DiskGuard {
   void poll();
   void check(bool syncs);
   void check_quietly();
+  void check_soon();
   [[nodiscard]] std::string current_mark() const;
   void set_free_bytes(std::uint64_t bytes);
   [[nodiscard]] Milliseconds waited() const;
@@ -103,6 +104,7 @@ class DiskGuard {
   const CommitTimings& writes_;
   const Callbacks callbacks_;
   asio::steady_timer timer_;
+  asio::steady_timer burst_timer_;
   std::uint64_t polls_ = 0;
   std::uint64_t low_checks_ = 0;
   bool low_ = false;

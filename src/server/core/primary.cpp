@@ -200,7 +200,8 @@ void Primary::tables_written() {
 }
 
 BufferSizes Primary::buffers() const {
-  return buffer_sizes(broker_.context().policy.config.memory);
+  const Config& config = broker_.context().policy.config;
+  return buffer_sizes(config.memory, config.store);
 }
 
 std::vector<LoginToCheck> Primary::take_login_checks() {

@@ -21,7 +21,7 @@ constexpr std::size_t kDeferredBytesMax = 32U << 10U;  // A batch takes less tha
 Standby::Standby(State& state, const Config& config, const Position& end, Lsn tables_at,
                  Term term_seen, SliceIsOver slice_is_over)
     : state_(state),
-      buffers_(buffer_sizes(config.memory)),
+      buffers_(buffer_sizes(config.memory, config.store)),
       timeout_(config.replication.timeout),
       acks_on_receipt_(config.replication.mode < ReplicationMode::written),
       slice_is_over_(std::move(slice_is_over)),

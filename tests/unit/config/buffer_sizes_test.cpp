@@ -41,3 +41,15 @@ TEST_CASE("a tiny limit leaves usable buffers, and a small memory.message_cache_
   memory.message_cache_bytes = kMegabyte;
   CHECK(buffer_sizes(memory).bodies_bytes == kMegabyte);
 }
+
+TEST_CASE("on a small disk, the buffers of the tables fit into store.low_bytes") {
+  StoreConfig store;
+  CHECK(buffer_sizes({}, store).unwritten_bytes == buffer_sizes({}).unwritten_bytes);
+  CHECK(buffer_sizes({}, store).memtable_bytes == buffer_sizes({}).memtable_bytes);
+  for (store.low_bytes -= 1; store.low_bytes >= 16 * kMegabyte; store.low_bytes /= 2) {
+    const BufferSizes sizes = buffer_sizes({}, store);
+    CHECK(2 * (sizes.unwritten_bytes + sizes.memtable_bytes) <= store.low_bytes / 4);
+  }
+  store.low_bytes = 0;
+  CHECK(buffer_sizes({}, store).memtable_bytes == kMegabyte);
+}
