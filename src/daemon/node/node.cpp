@@ -642,7 +642,8 @@ void Node::begin_service(Term term) {
       .term = term.counter,
       .has_peer = is_in_pair(config_),
       .is_unproven = event == name_of(Event::promote) || event == name_of(Event::waited),
-      .node = config_.node_id};
+      .node = config_.node_id,
+      .peer = pair_ ? pair_->status().peer.node : ""};
   if (event == name_of(Event::handed_over)) {
     const std::string& reason = pair_->offer_reason();
     if (reason.empty()) {

@@ -20,7 +20,7 @@ struct CauseWords {
 constexpr std::array<CauseWords, static_cast<std::size_t>(OutageCause::count)> kCauseWords = {{
     {"unknown", "the primary was lost"},
     {"silence", "the primary fell silent, so it lost power or its network, or it hung"},
-    {"closed", "the connection to the primary ended without notice"},
+    {"closed", "the primary's connection to the standby ended without notice"},
     {"crash", "the broker process crashed or was killed"},
     {"reboot", "the machine lost power or was reset"},
     {"hang", "the broker hung, or its machine was paused"},
@@ -155,15 +155,17 @@ void OutageWatch::end_outage(Instant at) {
   given_up_ = 0;
 
   const CauseWords& words = kCauseWords[static_cast<std::size_t>(cause)];
-  const bool names_node = lead_.has_peer && ((cause >= crash && cause <= hang) || cause == stop);
-  const std::string place = !names_node    ? ""
-                            : mark_.is_own ? "on node " + lead_.node + ", "
-                                           : "on the peer of node " + lead_.node + ", ";
+  const std::string peer =
+      lead_.peer.empty() ? "the peer of node " + lead_.node : "node " + lead_.peer;
+  const std::string place = !lead_.has_peer || cause == switchover ? ""
+                            : mark_.is_own                         ? "on node " + lead_.node + ", "
+                                                                   : "on " + peer + ", ";
   const std::string text = fmt::format(
-      "No service for {}: {}{}{}. Clients connected before: {}.", lasted, place, words.text,
+      "No service for {}: {}{}{}.{} Clients connected before: {}.", lasted, place, words.text,
       was_blind                        ? ", and the standby was down too"
       : mark_.is_own && lead_.has_peer ? "; the other node was down too, or could not take over"
                                        : "",
+      lead_.has_peer && !mark_.is_own ? " Node " + lead_.node + " took over." : "",
       knows_clients_ ? format_count(before_) : "not known");
   Json fields{{"downtime_ms", length.count()}, {"accuracy", accuracy}};
   if (knows_clients_) fields["clients_before"] = before_;

@@ -59,6 +59,7 @@ class OutageWatch {
     Milliseconds noticed_after{};              // The time that the primary took to see that fault.
     bool is_unproven = false;  // The other node may have served unseen, as before a promotion.
     std::string node{};        // The name of this node. Reports are read on both nodes.
+    std::string peer{};        // The name of the other node; empty before the first connection.
   };
   struct Outage {
     Instant at{};

@@ -41,7 +41,7 @@ struct WatchedPair {
     primary = std::move(next);
     standby = OutageWatch({}, OutageCause::crash);
     primary.roster().restart(Roster::Copy::peer);
-    primary.begin_lead({.has_peer = has_peer, .node = "a"}, now);
+    primary.begin_lead({.has_peer = has_peer, .node = "a", .peer = peer}, now);
   }
   void fail_over(Milliseconds gap) {
     standby.hear_primary(now, OutageCause::crash);
@@ -60,6 +60,7 @@ struct WatchedPair {
   OutageWatch standby{{}, OutageCause::crash};
   std::string file;
   bool has_peer = false;
+  std::string peer = "b";
 };
 
 // Causes one of six kinds of outage, and returns the code that its report must have.
@@ -132,9 +133,29 @@ TEST_CASE("the report of an outage names the failed node only in a pair") {
         return report.find(part) != std::string::npos;
       };
       const bool is_own = has_peer && kind >= 2 && kind <= 4;
-      CHECK(mentions("on the peer of node a,") == (has_peer && kind < 2));
+      CHECK(mentions("on node b,") == (has_peer && !is_own));
+      CHECK(mentions("Node a took over.") == (has_peer && !is_own));
       CHECK(mentions("on node a,") == is_own);
       CHECK(mentions("could not take over") == is_own);
+    }
+  }
+}
+
+TEST_CASE("the report of a takeover names both nodes, whatever the standby has seen") {
+  using enum OutageCause;
+  for (const OutageCause loss : {unknown, silence, closed, crash}) {
+    for (const std::string peer : {"b", ""}) {
+      WatchedPair nodes;
+      nodes.has_peer = true;
+      nodes.peer = peer;
+      nodes.run(1s);
+      nodes.standby.hear_primary(nodes.now, loss);
+      nodes.lead(nodes.standby);
+      nodes.run(OutageWatch::kFirstClientWait);
+      const std::string report = nodes.primary.take_entries().at(0).text;
+      CAPTURE(report);
+      CHECK(report.find(peer.empty() ? "on the peer of node a," : "on node b,") != report.npos);
+      CHECK(report.find("Node a took over.") != report.npos);
     }
   }
 }
