@@ -201,6 +201,7 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
   const bool is_unchecked = pair.vip_report.fault == failover::VipReport::Fault::check_fails;
   note_condition(problems, ProblemKind::vip_unchecked, node,
                  is_unchecked ? pair.vip_report.problem : "", now);
+  problems.end(ProblemKind::standby_not_ready, node);  // The row of the previous primary.
   if (verdict.state == failover::Verdict::State::blocked) {
     problems.record(
         {ProblemKind::standby_not_ready, pair.peer.node, {}, verdict.reason, verdict.remedy, 0},

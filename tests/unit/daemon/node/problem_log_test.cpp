@@ -176,6 +176,24 @@ TEST_CASE("a follower at another site that is away, behind or leads is a problem
   CHECK(found(pair).starts_with("far: Is a second primary, at another site"));
 }
 
+TEST_CASE("a node that has become the primary no longer has the problems of a standby") {
+  using enum ProblemKind;
+  for (const ProblemKind kind : {standby_not_ready, standby_behind, modes_differ, settings_differ,
+                                 clocks_differ, versions_differ, vip_on_standby, standby_bridge}) {
+    CAPTURE(rule_of(kind).name);
+    const Instant now{1'000'000};
+    Problems problems;
+    problems.apply_shared(encode_problem({kind, "b", {}, "detail", {}, now, now}));
+    REQUIRE(problems.is_open(kind, "b"));
+    PairStatus pair;
+    pair.peer.node = "a";
+    note_nodes(problems, "b", pair, now);
+    ProblemLog(nullptr, nullptr).watch_standby(problems, pair, now);
+    problems.poll(now);
+    CHECK_FALSE(problems.is_open(kind, "b"));
+  }
+}
+
 TEST_CASE("only the problems of a pair mention a second node") {
   using enum ProblemKind;
   const std::vector of_pair = {no_heartbeats,  port_blocked,      vip_conflict,   no_standby,
