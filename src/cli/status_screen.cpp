@@ -196,13 +196,17 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
                           const Screen& screen) {
   std::vector<const Json*> open;
   std::size_t count = 0;
+  std::size_t of_clients = 0;
   for (const Json& one : problems) {
     if (!one.contains("subject") || one.value("resolved", false)) continue;
     open.push_back(&one);
-    count += 1 + one.value("others", std::size_t{0});
+    const std::size_t subjects = 1 + one.value("others", std::size_t{0});
+    count += subjects;
+    if (one.value("of_client", false)) of_clients += subjects;
   }
   std::string health = node_problems_of(status);
-  add_count(health, count, "problem", "problems");
+  add_count(health, count - of_clients, "problem", "problems");
+  add_count(health, of_clients, "client problem", "client problems");
   Lines lines(screen);
   lines.add("role", role_of(status));
   lines.add("health", health.empty() ? "good" : health, health.empty() ? kGreenText : kRedText);
@@ -214,12 +218,12 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
   lines.add("took over", takeover_of(status));
   lines.add("address", text_at(status, "/vip/address"));
   lines.add("Service", text_at(status, "/vip/kubernetes_service"));
-  lines.add(
-      "node",
-      fmt::format("{}, version {}{}", text_at(status, "/node"), text_at(status, "/version"),
-                  status.contains("uptime_ms")
-                      ? ", up for " + format_duration(Milliseconds(status.value("uptime_ms", 0LL)))
-                      : ""));
+  lines.add("node",
+            fmt::format("{}, version {}{}", text_at(status, "/node"), text_at(status, "/version"),
+                        status.contains("uptime_ms")
+                            ? ", primary for " +
+                                  format_duration(Milliseconds(status.value("uptime_ms", 0LL)))
+                            : ""));
   lines.add("listens for", text_at(status, "/listeners"));
   add_counts(lines, status);
   lines.add("memory", format_bytes(number_at(status, "/memory_bytes")));

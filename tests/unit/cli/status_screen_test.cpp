@@ -42,6 +42,7 @@ TEST_CASE("status begins with role, health and the other node, and leaves zeros 
       "other node:  b at 192.0.2.2:7201, standby, in sync\n"
       "failover:    b takes over if this node fails. If b fails, this node continues alone\n"));
   CHECK(text.find("clients:     2 connected, 1 away\n") != std::string::npos);
+  CHECK(text.find("a, version 1.0, primary for 1 min 30 s\n") != std::string::npos);
   CHECK(text.find("messages:") == std::string::npos);
   CHECK(text.find("queues:") == std::string::npos);
 }
@@ -98,6 +99,14 @@ TEST_CASE("status with many problems fits 80 columns and 24 lines") {
   CHECK(text.find("device-0:") == std::string::npos);
   CHECK(text.find("device-1:") != std::string::npos);
   CHECK(text.find(" more: 'tandemqctl problems'.") != std::string::npos);
+}
+
+TEST_CASE("the health counts the problems of clients separately") {
+  const std::vector<Json> problems = {
+      {{"subject", "b"}, {"text", "x"}},
+      {{"subject", "plc"}, {"text", "x"}, {"of_client", true}, {"others", 4}}};
+  CHECK(status_screen(pair_status(), problems, {}).find(" 1 problem, 5 client problems\n") !=
+        std::string::npos);
 }
 
 TEST_CASE("the problems that are shown and those that are not add up to the health") {
