@@ -6,6 +6,7 @@
 #include "server/shared_config/config_items.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace tandemq {
 namespace {
@@ -16,6 +17,11 @@ constexpr std::string_view kUnrecordedCommands[] = {
     "alert test",      "backup download", "backup stream",  "bridge try",       "config items",
     "config outdated", "config values",   "console",        "diverged deliver", "export",
     "trace stop",      "verify",          "witness request"};
+// Operators do not type the internal commands, so the entries say what these do.
+constexpr std::pair<std::string_view, std::string_view> kInternalActions[] = {
+    {"import lines", "Ran an import"},
+    {"site handover", "Ran 'site switchover'"},
+    {"witness suspend", "Began to change the witness"}};
 
 bool is_recorded_change(const Command& command, const Json& arguments) {
   if (command.name == "publish") return arguments.value("retain", false);
@@ -39,6 +45,13 @@ std::string recorded_command_line(const Command& command, const Json& arguments)
   return line;
 }
 
+std::string action_of(const Command& command, const Json& arguments) {
+  for (const auto& [name, action] : kInternalActions)
+    if (name == command.name)
+      return std::string(action) + (arguments.value("replace", false) ? " with --replace" : "");
+  return fmt::format("Ran '{}'", recorded_command_line(command, arguments));
+}
+
 }  // namespace
 
 std::optional<timeline::Entry> change_entry(const AdminCall& call, Instant at) {
@@ -56,7 +69,7 @@ std::optional<timeline::Entry> change_entry(const AdminCall& call, Instant at) {
       .subject = change_for_audit(person),
       .topic = text_of(call.arguments, call.arguments.contains("filter") ? "filter" : "topic"),
       .code = call.command,
-      .text = fmt::format("Ran '{}'{}.", recorded_command_line(*command, call.arguments), loss)};
+      .text = fmt::format("{}{}.", action_of(*command, call.arguments), loss)};
 }
 
 std::optional<timeline::Entry> change_entry(std::string_view author, std::uint64_t version,
