@@ -65,8 +65,8 @@ constexpr Seconds kPortProbeTimeout = 12s;
 constexpr Seconds kCommandRetryTime = 2s;  // The broker repeats a failed vip.command three times.
 // The files that belong to one node and cluster. A node without replication.secret_file, such as
 // a follower, keeps its own keys in the last two.
-constexpr std::array kData = {"store",           "timeline", "node.state", "config.bases",
-                              "config.rollback", "console",  "decoy.key"};
+constexpr std::array kData = {"store",        "timeline",        "node.state", "pairing",
+                              "config.bases", "config.rollback", "console",    "decoy.key"};
 constexpr const char* kDataAside = "/before-pair/";
 
 // Returns whether the nodes are in sync and, if this node is the primary, it has the virtual IP.
