@@ -2,6 +2,7 @@
 count what arrives."""
 
 import collections
+import re
 import socket
 import threading
 
@@ -62,6 +63,20 @@ class Edge(Mosquitto):
         if hub_port and not any(line.startswith("remote_username") for line in lines):
             bridge += (f"remote_username {USER}", f"remote_password {PASSWORD}")
         super().__init__(directory, "allow_anonymous true", *bridge, *lines)
+
+    def republished(self):
+        """Counts, by topic, the messages that Mosquitto has sent again after their PUBREL. See
+        findings/mosquitto_restart_qos2_twice.sh."""
+        released, count = set(), collections.Counter()
+        for line in self.log.read_text(errors="replace").splitlines():
+            if found := re.search(r"Sending PUBREL to (\S+) \(m(\d+)", line):
+                released.add(found.groups())
+            elif found := re.search(r"Received PUBCOMP from (\S+) \(Mid: (\d+)", line):
+                released.discard(found.groups())
+            elif found := re.search(r"Sending PUBLISH to (\S+) \(d., q2, r., m(\d+), '(.*)'", line):
+                count[found[3]] += found.group(1, 2) in released
+                released.discard(found.group(1, 2))
+        return count
 
 
 class ExactlyOncePaho(paho.Client):
@@ -235,14 +250,16 @@ class Sites:
                    lambda: f"edge only: {self.edge_end.retained.items() - self.hub_end.retained.items()}"
                            f"\nhub only: {self.hub_end.retained.items() - self.edge_end.retained.items()}")
         assert retained_of(self.edge.port) == retained_of(self.address.port)
+        republished = self.edge.republished()
         for end, other in ((self.edge_end, self.hub_end), (self.hub_end, self.edge_end)):
             # After each failure its publisher sends again what it had in flight, ten at most. An echo
             # would double them all.
             twice = [message for message in end.sent if end.first[message] > 1]
             assert len(twice) <= 10 * (1 + self.number // 100), f"came back to the {end.name}: {twice}"
-            for item in end.sent:
-                if item[0] in ("up/x", "down/x"):
-                    assert other.seen[item] == 1, f"{item}: {other.seen[item]} times"
+            for topic in ("up/x", "down/x"):
+                twice = [item for item in end.sent if item[0] == topic
+                         for _ in range(1, other.seen[item])]
+                assert len(twice) <= republished[topic], f"delivered twice at QoS 2: {twice}"
 
     def close(self):
         for end in (self.hub_end, self.edge_end):
