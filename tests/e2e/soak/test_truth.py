@@ -40,3 +40,12 @@ def test_a_warning_must_come_first(at, subject, is_warned):
               {"at": 2, "kind": "problem", "code": "disk_full", "subject": "a"}]
     assert verify_warnings(events, {("disk_filling", subject)})[0][0] == is_warned
     assert not verify_warnings(events, set())[0][0]
+
+
+@pytest.mark.parametrize("second_at, verdicts", [(109_500, [True]), (105_000, [False]),
+                                                 (112_000, [True, False])])
+def test_reports_that_overlap_describe_one_gap(second_at, verdicts):
+    first_ms = min(second_at - 100_000 + 200, 10_000)
+    events = [{"at": 100_000, "downtime_ms": first_ms, "code": "reboot"},
+              {"at": second_at, "downtime_ms": 600, "code": "network"}]
+    assert [is_true for is_true, _ in verify_outages(events, [(100, 110)])] == verdicts

@@ -16,7 +16,7 @@ def verify_outages(events, gaps, blackouts=()):
     """Returns whether the report is true, and a line, for each outage and each unreported gap.
     `blackouts` are times at which both nodes were without power."""
     verdicts, unreported = [], set(gaps)
-    for row in (row for row in events if "downtime_ms" in row):
+    for row in _joined(row for row in events if "downtime_ms" in row):
         start, reported = row["at"] / 1000, row["downtime_ms"] / 1000
         near = {gap for gap in gaps if gap[0] <= start + reported + PROBE_S and gap[1] >= start}
         unreported -= near
@@ -30,6 +30,21 @@ def verify_outages(events, gaps, blackouts=()):
                          f"{measured:.2f} s measured"))
     return verdicts + [(False, f"outage at {_clock(begin)}: {end - begin:.2f} s, not reported")
                        for begin, end in sorted(unreported) if end - begin > UNREPORTED_MAX_S]
+
+
+def _joined(outages):
+    """Joins outages that overlap. If a primary hands over before any client could reach it, each
+    node reports its own part of one gap."""
+    joined = []
+    for row in sorted(outages, key=lambda row: row["at"]):
+        last = joined[-1] if joined else None
+        if last and row["at"] <= last["at"] + last["downtime_ms"]:
+            last["downtime_ms"] = max(last["downtime_ms"],
+                                      row["at"] + row["downtime_ms"] - last["at"])
+            last["code"] += f", {row['code']}"
+        else:
+            joined.append(dict(row))
+    return joined
 
 
 def verify_warnings(events, delivered):
