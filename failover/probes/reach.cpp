@@ -37,7 +37,10 @@ bool reaches_more(const Facts& facts, const Settings& settings, std::string_view
   Reach ours = reach_of(facts, settings, now);
   if (!facts.address_gone_at.is_never()) ours = std::min(ours, Reach::lost);
   if (!facts.carrier_gone_at.is_never()) ours = Reach::none;
-  if (ours == Reach::gateway && now - facts.gateway_since < kSteadyTime) ours = Reach::carrier;
+  // A gateway that fails for both nodes has usually answered one of them a little later.
+  const bool is_overdue = now - facts.gateway_at >= settings.heartbeat_timeout / 2;
+  if (ours == Reach::gateway && (is_overdue || now - facts.gateway_since < kSteadyTime))
+    ours = Reach::carrier;
   const auto* const found = std::find(kReaches.begin(), kReaches.end(), theirs);
   return found != kReaches.end() && found < kReaches.begin() + static_cast<int>(ours);
 }

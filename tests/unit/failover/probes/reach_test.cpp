@@ -117,6 +117,14 @@ TEST_CASE("a standby takes the lead only from a primary that is worse off") {
   CHECK_FALSE(reaches_more(asked(0ms), kSettings, "", kNow));
 }
 
+TEST_CASE("a gateway that fails for both nodes moves no role, whichever node it answered last") {
+  for (Milliseconds lead = 0ms; lead <= 250ms; lead += 10ms) {
+    CAPTURE(lead.count());
+    CHECK_FALSE(takes(asked(kSettings.heartbeat_timeout - lead), Reach::carrier));
+  }
+  CHECK(takes(asked(249ms), Reach::carrier));
+}
+
 TEST_CASE("a standby whose gateway has just come back does not count it") {
   Facts facts = asked(0ms);
   facts.gateway_since = kNow + (1ms - kSteadyTime);
