@@ -1,4 +1,4 @@
-// 25f1effb643a9189cbe10289c61fa5556fc4d39c4c336f50421be571754382cf of src/admin/console: see build.mjs
+// 2d834297a5ab98ce8d0b00c628c9cdbd34fdb80817525fd52291804636a8d105 of src/admin/console: see build.mjs
 /* Copyright (c) 2015-present Jason Miller
 Copyright (c) 2022-present Preact Team
 Copyright (c) 2022 Leon Sorokin
@@ -89,8 +89,10 @@ after a crash or an outage. You do not need to switch back.</p>
 <li>If a node is still down, <a href="#/problems/runbook/a-failover-would-not-work">restore the standby</a> now.</li>
 <li>Find the cause with <code>tandemqctl events</code>, and with <code>journalctl -u tandemq</code> on the node that
 failed.</li>
-<li>After <code>possible_loss</code>, tell the owners of your applications that acknowledged messages from just
-before the crash may be missing.</li>
+<li>Look for losses with <code>tandemqctl problems --since 1d</code>. If messages &quot;may have been lost&quot;
+(<code>possible_loss</code>), tell the owners of your applications. If some were &quot;set aside&quot;, they await a
+replay. Otherwise the failover has lost no acknowledged message, unless someone forced it or chose
+a weaker mode or level (<code>/usr/share/doc/tandemq/concepts/durability.md</code>) than <code>written</code>.</li>
 </ol>
 `},{title:"A failover would not work",names:["a-failover-would-not-work","no_standby","standby_behind","standby_not_ready","needs_standby","witness_down","kubernetes_api","vip_unchecked","keepalived_stuck","TandemqNodeDown","TandemqNoFailover","TandemqWitnessDown","TandemqVipUnchecked"],markup:`<p>Alerts: <code>no_standby</code>, <code>standby_behind</code>, <code>standby_not_ready</code>, <code>needs_standby</code>, <code>witness_down</code>,
 <code>kubernetes_api</code>, <code>vip_unchecked</code>, <code>keepalived_stuck</code>, <code>TandemqNodeDown</code>, <code>TandemqNoFailover</code>,
