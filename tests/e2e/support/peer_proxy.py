@@ -98,8 +98,9 @@ class Link:
     def _pump(self, source, target, direction):
         name, sink = target
         try:
-            while data := source.recv(direction.chunk()):
-                data = direction.let_through(data, self)
+            # The rate may change during the wait, so choose the chunk's size afterwards.
+            while source.recv(1, socket.MSG_PEEK):
+                data = direction.let_through(source.recv(direction.chunk()), self)
                 if self.over:
                     break
                 self.recorded[name] += data[:RECORDED_MAX - len(self.recorded[name])]
