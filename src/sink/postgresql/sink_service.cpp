@@ -21,7 +21,7 @@ constexpr Milliseconds kRefusedPoll = 3s;    // Clears the problem soon after a 
 constexpr Seconds kSlowWrite = 15s;          // Longer than the connect timeout.
 // Limits the rate of transactions, each of which flushes the database's disk. The rows are safe in
 // the broker meanwhile.
-constexpr Milliseconds kBatchInterval = 100ms;
+constexpr Milliseconds kBatchInterval = 200ms;
 
 }  // namespace
 
