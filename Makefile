@@ -37,6 +37,14 @@ say = $(if $(filter 1,$(V)),,@printf '%-5s %s\n' '$(1)' "$(2)")
 # Returns $(1) as one word for the shell.
 quote = '$(subst ','\'',$(1))'
 
+ifneq ($(and $(filter 0,$(MAKELEVEL)),$(word 2,$(MAKECMDGOALS))),)
+# Several goals are made in turn. Side by side, those of `make deb rpm` would write the same files.
+.NOTPARALLEL:
+.PHONY: $(MAKECMDGOALS)
+$(sort $(MAKECMDGOALS)):
+	@$(MAKE) $@
+else
+
 # The order matters: each part uses variables of the parts above it.
 include packaging/make/flavours.mk  # the compiler, flags and libraries of each FLAVOUR and LINK
 include packaging/make/sources.mk   # the lists of sources, and their compile units
@@ -54,6 +62,8 @@ clean:
 
 help:
 	@sed 's/^  //' <<<"$$HELP"
+endif
+
 define HELP
   Build
     make                   build the broker, tandemqctl and the sinks in build/release
@@ -75,9 +85,8 @@ define HELP
     make test-all          all of them, with a browser and the large servers (TIER=rest: only
                            those that `make test` omits)
     .ci/run                in CI: test, test-all, instructions, packages-test, analysis
-    make long              before a release, as root: all parts below in turn, for some hours
-    make long PART=name    one part: sim, scaled, pair, failovers, budgets, bench, bridges, kafka,
-                           sparkplug, machines, containers, kubernetes, arm64, newest, fuzz or soak
+    make long              before a release, as root: all parts in turn, for some hours
+    make long PART=name    one of the parts that docs/internals/release.md lists
 
   Single tests
     make check             run the style rules and the unit tests (ARGS=-tc='pattern*')

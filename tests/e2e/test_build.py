@@ -32,9 +32,9 @@ def make(tmp_path):
     (tmp_path / "recorder").write_text(RECORDER)
     (tmp_path / "recorder").chmod(0o755)
 
-    def run(goal="broker", **variables):
+    def run(goals="broker", **variables):
         (tmp_path / "commands").write_text("")
-        subprocess.run(["make", goal], cwd=tmp_path, check=True,
+        subprocess.run(["make", *goals.split()], cwd=tmp_path, check=True,
                        env={**os.environ, "CXX": "./recorder", "CCACHE_DISABLE": "1", **variables})
         return (tmp_path / "commands").read_text().splitlines()
 
@@ -43,6 +43,12 @@ def make(tmp_path):
 
 def units_in(commands):
     return set(re.findall(r"-c \S+/unity/(\S+)\.cpp", "\n".join(commands)))
+
+
+def test_several_goals_are_made_in_turn(make, tmp_path):
+    units = units_in(make())
+    assert units_in(make("clean broker", MAKELEVEL="0", MAKEFLAGS="", JOBS="4")) == units
+    assert (tmp_path / "build/release/tandemqd").exists()
 
 
 def test_the_flags_of_the_caller_come_last_and_warnings_are_errors_only_on_request(make):
