@@ -35,8 +35,9 @@ namespace {
 constexpr Seconds kVerifyTimeout = 25s;  // tandemqctl waits for 30 s.
 constexpr Milliseconds kOutcomePollInterval = 10ms;
 constexpr Seconds kRecordTimeout = 5s;
-constexpr Milliseconds kFenceReplyTimeout = 35s;     // The fence command may run for 30 s.
-constexpr Milliseconds kHandoverReplyTimeout = 25s;  // Longer than those of SiteHandover.
+constexpr Milliseconds kFenceReplyTimeout = 35s;  // The fence command may run for 30 s.
+// Longer than the timeouts of SiteHandover, and than a switchover with the default settings.
+constexpr Milliseconds kHandoverReplyTimeout = 25s;
 
 Json to_json(const Comparison& seen) {
   const bool equal = seen.phase() == Comparison::Phase::equal;
@@ -88,13 +89,16 @@ Result<Json> promote(const AdminContext& admin, const Json& arguments) {
 }
 
 Result<Json> demote(const AdminContext& admin, const Json&) {
-  return ask_pair(admin, [](PairService& pair, auto reply) { pair.requests().demote(reply); });
+  const auto request = [](PairService& pair, auto reply) { pair.requests().demote(reply); };
+  return ask_pair(admin, request, kHandoverReplyTimeout);
 }
 
 Result<Json> switch_over(const AdminContext& admin, const Json& arguments) {
   const bool force = arguments.value("force", false);
-  return ask_pair(
-      admin, [force](PairService& pair, auto reply) { pair.switchover().request(force, reply); });
+  const auto request = [force](PairService& pair, auto reply) {
+    pair.switchover().request(force, reply);
+  };
+  return ask_pair(admin, request, kHandoverReplyTimeout);
 }
 
 Result<Json> hand_over_site(const AdminContext& admin, const Json&) {

@@ -17,6 +17,7 @@ from support.scale import scaled
 pytestmark = pytest.mark.also_without_net_threads
 USE_ANOTHER_SERVER = 0x9C
 WORK = RATE // 5  # Messages between two steps.
+SLOW_TO_GIVE_UP = "--replication.timeout_ms=6000"  # Most commands wait only 5 s for the broker.
 
 
 @pytest.mark.scaled
@@ -122,8 +123,18 @@ def test_a_broker_without_a_peer_has_nobody_to_hand_over_to(daemon):
     assert done.returncode == 1 and b"no peer" in done.stderr
 
 
+def test_the_operator_learns_the_outcome_of_a_demotion_that_waits_for_the_standby(pair):
+    cluster = pair(SLOW_TO_GIVE_UP)
+    cluster.await_equal()
+    cluster.standby.pause()
+    done = cluster.primary.ctl("demote")
+    cluster.standby.go_on()
+    assert done.returncode == 0, done.stderr
+    cluster.until(lambda: not cluster.primary.leads(), "the demotion")
+
+
 def test_a_standby_that_hangs_is_not_offered_the_lead(pair):
-    cluster = pair("--replication.timeout_ms=3000")  # tandemqctl waits 5 s for the response.
+    cluster = pair(SLOW_TO_GIVE_UP)
     cluster.await_equal()
     cluster.standby.pause()
     assert "remains the primary" in refusal(cluster.primary)
