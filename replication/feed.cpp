@@ -200,9 +200,7 @@ Result<void> Feed::begin_comparison() {
   if (stream_.phase() == Phase::absent) return failure("no standby is connected");
   if (stream_.phase() != Phase::streaming)
     return failure("the standby is catching up: ask again later");
-  if (comparison_.phase() == Comparison::Phase::under_way)
-    return failure("a comparison is under way already");
-  comparison_.begin();
+  if (comparison_.phase() != Comparison::Phase::under_way) comparison_.begin();
   return {};
 }
 

@@ -83,8 +83,8 @@ class Feed {
   void align_pings(Instant origin) { link_.align_pings(origin); }
 
   // ---- A comparison of the whole State.
-  // Starts to compare this node's State with the standby's. Fails if a comparison is running, or no
-  // standby is connected and caught up.
+  // Starts to compare this node's State with the standby's. A running comparison continues instead.
+  // Fails if no standby is connected and caught up.
   Result<void> begin_comparison();
   // Sends the standby the digest of the next part of the State, if a running comparison needs one.
   // The State must be at the end of the log.

@@ -1,4 +1,5 @@
 // The commands that report their result in the exit status: wait, health, verify and fence.
+#include "admin/commands/command.hpp"
 #include "base/fmt.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
@@ -68,7 +69,9 @@ Result<int> run_health(const AdminClient& client, const Request& request) {
 }
 
 Result<int> run_verify(const AdminClient& client, const Request& request) {
-  const auto verified = client.ask("verify");
+  auto verified = client.ask("verify");
+  // Each part takes a round trip. A comparison that no longer advances gives another error.
+  while (!verified && verified.error().text == kStillComparing) verified = client.ask("verify");
   if (!verified) return print_usage_error(verified.error().text);
   print_record(request, verified);
   return verified->value("verdict", std::string()) == "equal" ? kExitOk : kExitFailure;

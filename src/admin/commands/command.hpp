@@ -161,4 +161,8 @@ std::string name_of(const CommandArgument& argument);
 // Returns the command-line option for a JSON key: "--session-expiry" for "session_expiry".
 std::string option_of(std::string_view name);
 
+// The error of `verify` if the comparison advances, but outlasts the request.
+inline constexpr std::string_view kStillComparing =
+    "The comparison is still running. Repeat the request to wait for its result.";
+
 }  // namespace tandemq

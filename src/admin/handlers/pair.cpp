@@ -1,5 +1,6 @@
 // Handlers that compare the nodes of a pair, move the primary role, and manage the witness, the
 // virtual addresses and diverged data.
+#include "admin/commands/command.hpp"
 #include "admin/diverged_service.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/diverged_rows.hpp"
@@ -53,11 +54,16 @@ Json to_json(const Comparison& seen) {
 
 // Compares the nodes part by part, while the broker keeps running.
 Result<Json> verify(const AdminContext& admin, const Json&) {
-  const auto begun = ask(admin.runner, [&admin](Primary&, Instant) {
-    return admin.runner.feed().begin_comparison().map_error(
-        [](const Error& why) { return Error{fmt::format("Nothing was compared: {}.", why.text)}; });
+  const auto parts_before = ask(admin.runner, [&admin](Primary&, Instant) {
+    Feed& feed = admin.runner.feed();
+    return feed.begin_comparison()
+        .map([&feed] { return feed.comparison().parts(); })
+        .map_error([](const Error& why) {
+          return Error{fmt::format("Nothing was compared: {}.", why.text)};
+        });
   });
-  if (!begun) return tl::unexpected(begun.error());
+  if (!parts_before) return tl::unexpected(parts_before.error());
+  bool has_advanced = false;
   const auto until = std::chrono::steady_clock::now() + kVerifyTimeout;
   while (std::chrono::steady_clock::now() < until) {
     const auto seen =
@@ -66,9 +72,13 @@ Result<Json> verify(const AdminContext& admin, const Json&) {
     if (seen->phase() == Comparison::Phase::broken)
       return failure("The comparison did not finish: {}.", seen->why());
     if (seen->phase() != Comparison::Phase::under_way) return to_json(*seen);
+    has_advanced = seen->parts() != *parts_before;
     std::this_thread::sleep_for(kOutcomePollInterval);
   }
-  return failure("The comparison is still running after 25 s. Try again later.");
+  if (has_advanced) return failure(std::string(kStillComparing));
+  return failure(
+      "The comparison has not advanced for {} s. Check the standby's lag with 'tandemqctl status'.",
+      kVerifyTimeout.count());
 }
 
 // Calls `request` on the core thread with the PairService and a Reply, and waits for that reply.

@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from support.broadcasts import import_sessions
 from support.ctl import Ctl
 from support.fake_standby import FakeStandby
 from support.monitoring import run_health
@@ -187,6 +188,20 @@ def test_verify_compares_both_nodes_while_they_work(pair):
     assert answer["sessions"] >= 300 and answer["parts"] >= 2
     assert 0 < answer["first_lsn"] <= answer["last_lsn"]
     assert cluster.in_sync()
+
+
+@pytest.mark.once
+def test_verify_waits_for_a_comparison_that_outlasts_a_request(pair, proxy):
+    """A request waits for 25 s, and each part of 256 sessions takes a round trip."""
+    cluster = pair(peer_ports=proxy.between)
+    import_sessions(cluster.primary, 27 * 256, qos=1)
+    cluster.await_equal()
+    proxy.to[cluster.standby.name].delay_s = 1
+    began = time.monotonic()
+    done = Ctl(cluster.primary.directory / "admin.sock").run("verify", timeout_s=120)
+    proxy.to[cluster.standby.name].delay_s = 0
+    assert done.returncode == 0, done.stderr
+    assert time.monotonic() - began > 25
 
 
 def test_verify_that_could_not_be_done_is_neither_yes_nor_no(pair):

@@ -60,6 +60,14 @@ TEST_CASE("all sessions are compared when somebody asks, a part at a time, witho
   CHECK(fixture.feed.comparison().parts() == 3);
 }
 
+TEST_CASE("a second request joins the comparison that is running") {
+  CompareFixture fixture;
+  REQUIRE(fixture.feed.begin_comparison().has_value());
+  const StateDigest first = fixture.answer();
+  REQUIRE(fixture.feed.begin_comparison().has_value());
+  CHECK(fixture.answer().first_session == first.last_session);
+}
+
 TEST_CASE("a digest that differs ends the comparison and not the link") {
   CompareFixture fixture;
   REQUIRE(fixture.feed.begin_comparison().has_value());
@@ -71,7 +79,6 @@ TEST_CASE("a digest that differs ends the comparison and not the link") {
 TEST_CASE("a comparison waits for records that are to be sent first, and ends with the link") {
   CompareFixture fixture;
   REQUIRE(fixture.feed.begin_comparison().has_value());
-  CHECK_FALSE(fixture.feed.begin_comparison().has_value());  // One at a time.
   for (int i = 0; i < 10; ++i) fixture.append(kMegabyte);
   fixture.feed.send_comparison();
   CHECK(fixture.frames<StateDigest>().empty());
