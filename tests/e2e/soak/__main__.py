@@ -91,12 +91,19 @@ class Soak:
         primary = self.plant.primary()
         return primary if role == PRIMARY else self.plant.peer_of(primary)
 
+    def _needs_switchover(self, kind):
+        """Spares the processes of node a, so that a leak in them has time to show. For the same
+        reason, a is the primary throughout the last quarter."""
+        a = self.plant.nodes[0]
+        if self.faults.keeps_primary:
+            return self.plant.primary() is not a
+        return kind.ends == NODE and self._node_with(kind.role) is a
+
     def _play(self, kind, count, spares_a):
-        """If the processes of node a are spared, a leak in them has time to show."""
         plant = self.plant
         self._settle()
         self.on_call.begin(f"fault {len(self.outcomes) + 1}, {kind.name}")
-        if spares_a and kind.ends == NODE and self._node_with(kind.role) is plant.nodes[0]:
+        if spares_a and self._needs_switchover(kind):
             self.faults.switch_over(None)
             plant.await_whole()
             self.load.await_delivery()
