@@ -7,6 +7,7 @@
 #include "daemon/node/role_entry.hpp"
 #include "server/core/clock.hpp"
 
+#include <chrono>
 #include <utility>
 
 #include <fcntl.h>
@@ -16,6 +17,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kRosterGrowthMax = 1U << 20U;  // Bytes, beyond twice the size of the list.
+constexpr Milliseconds kMarkStepMax = 1s;            // While the service runs, a step is one tick.
 
 std::string checked_block(ByteView content) {
   std::string block;
@@ -108,7 +110,12 @@ std::string OutageService::save(DiskGuard& disk) {
   if (has_failed_ || appended_bytes_ > listed_bytes_ + kRosterGrowthMax)
     watch_.roster().restart(Roster::Copy::file);
   if (watch_.roster().has_changes(Roster::Copy::file)) disk.run(take_roster_write());
-  return mark_block(watch_.mark());
+  // After a power cut, the mark of an earlier service would give the wrong node and length.
+  const ServiceMark& mark = watch_.mark();
+  const ServiceMark before = std::exchange(saved_mark_, mark);
+  if (mark.is_own != before.is_own || std::chrono::abs(mark.at - before.at) > kMarkStepMax)
+    disk.sync_soon();
+  return mark_block(mark);
 }
 
 DiskGuard::Job OutageService::take_roster_write() {

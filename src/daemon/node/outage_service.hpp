@@ -2,7 +2,7 @@
 // OutageWatch needs after a restart. Both files consist of blocks with a checksum:
 //
 //   data.dir/probe    the ServiceMark. DiskGuard writes this file at each tick and syncs it every
-//                     five seconds anyway, so the mark causes no further wear.
+//                     five seconds anyway. Only a mark that jumps causes a further sync.
 //   data.dir/roster   the changes of the Roster, without a sync.
 //
 // Owned by serve(), because it outlives each Node; core thread.
@@ -51,6 +51,7 @@ class OutageService {
   Logger& log_;
   OutageWatch watch_;
   failover::RoleHistory history_;
+  ServiceMark saved_mark_;  // As of the last save().
   bool has_carrier_ = true;
   std::size_t listed_bytes_ = 0;         // The size of data.dir/roster when it was complete.
   std::size_t appended_bytes_ = 0;       // The growth of that file since.

@@ -98,7 +98,8 @@ void DiskGuard::poll() {
   if (is_stalled() != stalled_) callbacks_.stalled(stalled_ = !stalled_);
   const bool is_due = ++polls_ % kPollsPerCheck == 0 || free_bytes_ < kBytesPerCheck;
   if (is_due && !is_checking_ && !is_checking_quietly_) {
-    const bool syncs = probe_failed_ || polls_ % kPollsPerSync == 0;
+    const bool syncs = probe_failed_ || polls_ >= next_sync_poll_;
+    if (syncs) next_sync_poll_ = polls_ + kPollsPerSync;
     if (syncs || low_) {
       check(syncs);
     } else {

@@ -58,6 +58,8 @@ class DiskGuard {
   // Tests that the disk works by writing and syncing data.dir/probe in the background, retrying on
   // failure. On success, proved_at() becomes `now`.
   void prove(Instant now);
+  // Makes the next routine check sync data.dir/probe, which otherwise happens every five seconds.
+  void sync_soon() { next_sync_poll_ = 0; }
 
   [[nodiscard]] bool is_low() const { return low_; }
   // Returns whether a standby must stop replicating. That happens well below store.low_bytes,
@@ -106,6 +108,7 @@ class DiskGuard {
   asio::steady_timer timer_;
   asio::steady_timer burst_timer_;
   std::uint64_t polls_ = 0;
+  std::uint64_t next_sync_poll_ = 0;
   std::uint64_t low_checks_ = 0;
   bool low_ = false;
   bool is_checking_ = false;   // A check() is queued or running.

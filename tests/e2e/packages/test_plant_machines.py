@@ -132,6 +132,25 @@ def test_only_one_machine_boots_after_a_power_cut(plant, layout, lost):
     serve_alone(pair, survivor)
 
 
+@variants(lost=ROLES, command=("systemctl restart tandemq", "tandemqctl switchover"))
+def test_a_power_cut_just_after_a_change_of_roles_is_reported_truly(plant, layout, lost, command):
+    pair = plant(**layout)
+    former, primary = pair.roles()
+    changed_at = time.time()
+    former.run(*command.split())
+    pair.await_service(primary)
+    _, survivor = pair.victim_and_survivor(lost)
+    place = f"on node {survivor}," if survivor is primary else f"on the peer of node {survivor},"
+    pair.let_last(1)  # Much less than the five seconds between two routine syncs.
+    pair.cut_power()
+    booted_at = time.time()
+    survivor.boot()
+    serve_alone(pair, survivor)
+    [report] = [row for row in survivor.ask("events", kind="outage")
+                if "downtime_ms" in row and row["at"] + row["downtime_ms"] > booted_at * 1000]
+    assert place in report["text"] and report["at"] > changed_at * 1000, report
+
+
 @variants(lost=ROLES, router=(True, False))
 def test_a_machine_that_boots_alone_starts_by_the_timer(plant, layout, lost):
     pair = plant(settings="failover.start_alone_after_s = 5\n", **layout)
