@@ -191,14 +191,15 @@ def test_verify_compares_both_nodes_while_they_work(pair):
 
 
 @pytest.mark.once
-def test_verify_waits_for_a_comparison_that_outlasts_a_request(pair, proxy):
+@pytest.mark.parametrize("role", ["primary", "standby"])
+def test_verify_waits_for_a_comparison_that_outlasts_a_request(pair, proxy, role):
     """A request waits for 25 s, and each part of 256 sessions takes a round trip."""
     cluster = pair(peer_ports=proxy.between)
     import_sessions(cluster.primary, 27 * 256, qos=1)
     cluster.await_equal()
     proxy.to[cluster.standby.name].delay_s = 1
     began = time.monotonic()
-    done = Ctl(cluster.primary.directory / "admin.sock").run("verify", timeout_s=120)
+    done = Ctl(getattr(cluster, role).directory / "admin.sock").run("verify", timeout_s=120)
     proxy.to[cluster.standby.name].delay_s = 0
     assert done.returncode == 0, done.stderr
     assert time.monotonic() - began > 25
@@ -240,6 +241,15 @@ def test_verify_finds_a_standby_that_differs(lone_primary):
         code, answer = verified(node)
         assert code == 1 and answer["verdict"] == "different" and answer["reason"]
         assert answer["local_digest"] != answer["peer_digest"]
+
+
+@pytest.mark.once
+def test_verify_waits_no_longer_for_a_standby_that_reports_no_digest(lone_primary):
+    node, port, secret = lone_primary
+    with FakeStandby(port, secret, answer=lambda digest: None):
+        wait_until(lambda: node.status()["peer"]["in_sync"], "the standby to catch up", node.text)
+        done = Ctl(node.directory / "admin.sock").run("verify", timeout_s=120)
+    assert done.returncode == 2 and b"has not advanced" in done.stderr, done.stderr
 
 
 VIP = ("--vip.address=203.0.113.10/24", "--vip.role_file={}/role", "--vip.claim_file={}/claim")

@@ -42,7 +42,7 @@ def about(at_ms, address=0, version=b"0.0.1"):
 
 class FakeStandby(Speaker):
     def __init__(self, port, secret, node=b"b", answer=lambda digest: digest):
-        """`answer` maps the primary's digest to the one that this standby reports."""
+        """`answer` maps the primary's digest to the one that this standby reports, or to None."""
         super().__init__(port)
         self.answer = answer
         self.received = self.ping = 0
@@ -73,7 +73,8 @@ class FakeStandby(Speaker):
     def _take_frame(self, body):
         if body[0] == STATE_DIGEST:
             digest = self.answer(int.from_bytes(body[-8:], "big"))
-            self.tell(body[:-8] + struct.pack(">Q", digest))
+            if digest is not None:
+                self.tell(body[:-8] + struct.pack(">Q", digest))
             return
         if body[0] == RECORDS:
             first, at = take_varint(body, 1)
