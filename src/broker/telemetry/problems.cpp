@@ -255,12 +255,12 @@ std::vector<Problems::Update> Problems::poll(Instant now) {
       Problem& problem = row.problem;
       if (!problem.is_open()) continue;
       const ProblemRule& rule = rule_of(problem.kind);
-      const bool is_covered = has_trait(problem.kind, kOfHandshake) &&
+      const bool is_covered = has_trait(rule.kind, kOfHandshake) &&
                               is_open(ProblemKind::handshakes_fail, port_subject(problem.detail));
       const bool is_logged =
           !has_trait(rule.kind, kEffect) && !has_trait(rule.kind, kLogsItself) && !is_covered;
       row.window = std::min(row.window, now);
-      const bool has_looked = !problem.is_copy || now - row.window >= time_to_observe(problem.kind);
+      const bool has_looked = !problem.is_copy || now - row.window >= time_to_observe(rule.kind);
       if (row.resolve_pending || (has_looked && now - problem.last >= rule.resolved_after)) {
         problem.resolved = true;
         row.window = now;
