@@ -1,6 +1,7 @@
 #include "admin/monitoring/audit_log.hpp"
 
 #include "base/fmt.hpp"
+#include "base/os/thread_name.hpp"
 
 #include <cerrno>
 #include <cstdio>
@@ -33,16 +34,18 @@ AuditLog::AuditLog(const AuditConfig& config, std::string node_id, Callbacks cal
     : config_(config),
       node_id_(std::move(node_id)),
       callbacks_(std::move(callbacks)),
-      mailbox_(kWaitingMax, [this] { worker_.post([this] { drain(); }); }) {}
+      mailbox_(kWaitingMax, [this] { wake(); }),
+      worker_(std::in_place, 1, [] { name_thread("audit"); }) {}
 
 AuditLog::~AuditLog() {
-  if (!worker_.is_started()) return;
+  if (!is_open_) return;
   // The last line bypasses the limit, so that it can report the losses.
   if (active()) {
     mailbox_.put({Mark{"audit_stopped", callbacks_.now()}, rejected_.exchange(0)});
     ++waiting_;
   }
-  worker_.finish();
+  worker_.reset();  // Drops the queued jobs.
+  drain();
 }
 
 Result<void> AuditLog::open() {
@@ -56,8 +59,9 @@ Result<void> AuditLog::open() {
     return failure(
         "audit.destination = journal: there is no journal ({} is missing); use stderr or a file",
         kJournalSocket);
-  worker_.start("audit");
   put_entry(Mark{"audit_started", callbacks_.now()}, false);
+  is_open_ = true;
+  wake();
   return {};
 }
 
@@ -88,12 +92,22 @@ void AuditLog::put_entry(Entry&& entry, bool is_mandatory) {
     return;
   }
   mailbox_.put({std::move(entry), rejected_.exchange(0), is_mandatory});
+  if (has_no_thread_) wake();
 }
 
 void AuditLog::reopen() {
   if (!config_.destination.starts_with('/')) return;
-  worker_.post([this] {
+  wants_reopen_ = true;
+  wake();
+}
+
+// If no thread can be started, the lines stay queued, and the next one tries again.
+void AuditLog::wake() {
+  if (!is_open_) return;
+  has_no_thread_ = !worker_->run([this] {
+    const bool reopens = wants_reopen_.exchange(false);
     drain();
+    if (!reopens) return;
     file_.reset();
     torn_ = false;
     if (!open_file()) lose(0, fmt::format("it cannot be opened: {}", std::strerror(errno)));
@@ -105,6 +119,7 @@ AuditLog::Counts AuditLog::counts() const {
 }
 
 std::string AuditLog::problem() const {
+  if (has_no_thread_) return "no thread can be started to write it";
   const Instant now = callbacks_.now();
   if (const Instant since = writing_since_; !since.is_never() && now - since >= kAuditStalledAfter)
     return "its destination does not respond";

@@ -8,7 +8,7 @@
 #include "admin/monitoring/audit_line.hpp"
 #include "base/mailbox.hpp"
 #include "base/os/descriptor.hpp"
-#include "base/os/worker_thread.hpp"
+#include "base/os/worker_pool.hpp"
 #include "base/result.hpp"
 #include "config/audit_config.hpp"
 
@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -41,7 +42,7 @@ class AuditLog {
   AuditLog(const AuditConfig& config, std::string node_id, Callbacks callbacks);
   ~AuditLog();  // Writes the queued lines.
 
-  // Opens the destination, and starts the thread. The error names the setting and the file.
+  // Opens the destination. No line is written before. The error names the setting and the file.
   Result<void> open();
   // Returns true if there is a destination, which also gets the events of clients, and all reads.
   [[nodiscard]] bool active() const { return config_.destination != "none"; }
@@ -73,6 +74,7 @@ class AuditLog {
   };
 
   void put_entry(Entry&& entry, bool is_mandatory);
+  void wake();
   void drain();
   [[nodiscard]] Json fields_of(const Entry& entry) const;
   void add_line(const Waiting& waiting);
@@ -91,6 +93,9 @@ class AuditLog {
   std::atomic<std::uint64_t> lost_{0};
   std::atomic<Instant> rejected_at_{Instant::never()};  // When the queue was last full.
   std::atomic<Instant> writing_since_{Instant::never()};
+  std::atomic<bool> wants_reopen_{false};
+  std::atomic<bool> has_no_thread_{false};  // The last wake() has failed.
+  std::atomic<bool> is_open_{false};
   mutable std::mutex mutex_;  // Guards failure_.
   std::string failure_;       // Empty if the last write succeeded.
   Mailbox<Waiting> mailbox_;
@@ -98,10 +103,10 @@ class AuditLog {
   std::vector<Waiting> drained_;
   std::string batch_;
   std::vector<Line> batch_lines_;
-  std::uint64_t unwritten_ = 0;  // Lost since the last line that was written.
-  bool torn_ = false;            // The file ends with a partial line.
-  Descriptor file_;              // Empty unless the trail goes to a file.
-  WorkerThread worker_;
+  std::uint64_t unwritten_ = 0;       // Lost since the last line that was written.
+  bool torn_ = false;                 // The file ends with a partial line.
+  Descriptor file_;                   // Empty unless the trail goes to a file.
+  std::optional<WorkerPool> worker_;  // At most one thread, which exits when it is idle.
 };
 
 }  // namespace tandemq

@@ -10,6 +10,7 @@
 
 #include <doctest/doctest.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -31,6 +32,24 @@ class AuditDirectory {
 
  private:
   std::string path_ = "/tmp/tandemq-audit-XXXXXX";
+};
+
+// While this object exists, no thread can be started, because its stack would be too large.
+class NoNewThreads {
+ public:
+  NoNewThreads() {
+    REQUIRE(pthread_getattr_default_np(&before_) == 0);
+    pthread_attr_t huge;
+    REQUIRE(pthread_attr_init(&huge) == 0);
+    REQUIRE(pthread_attr_setstacksize(&huge, std::size_t{1} << 60U) == 0);
+    REQUIRE(pthread_setattr_default_np(&huge) == 0);
+  }
+  ~NoNewThreads() { pthread_setattr_default_np(&before_); }
+  NoNewThreads(const NoNewThreads&) = delete;
+  NoNewThreads& operator=(const NoNewThreads&) = delete;
+
+ private:
+  pthread_attr_t before_{};
 };
 
 struct Warnings {
@@ -167,6 +186,23 @@ TEST_CASE("the file is opened anew when it was moved away") {
   log.reset();
   CHECK(lines_in(directory.file("audit.log.1")) == Lines{"audit_started", "connected 1"});
   CHECK(lines_in(path) == Lines{"connected 2", "audit_stopped"});
+}
+
+TEST_CASE("audit lines wait while no thread can be started, and that is a problem") {
+  const AuditDirectory directory;
+  const std::string path = directory.file("audit.log");
+  Warnings warnings;
+  const auto log = audit_to(path, warnings);
+  {
+    const NoNewThreads exhausted;
+    REQUIRE(log->open());
+    log->put(coming(1));
+  }
+  CHECK(log->problem() == "no thread can be started to write it");
+  log->put(coming(2));
+  while (log->counts().lines < 3) std::this_thread::yield();
+  CHECK(log->problem().empty());
+  CHECK(lines_in(path) == Lines{"audit_started", "connected 1", "connected 2"});
 }
 
 TEST_CASE("a file that cannot be opened stops the start with its key and name") {
