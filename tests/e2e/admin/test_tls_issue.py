@@ -94,9 +94,9 @@ def test_the_advice_for_a_device_with_only_rsa_works(site):
     site.issue()
     assert keys.startswith(ecdsa_key) and site.key.read_text() == keys
     assert site.lifetime_days(rsa_only(site.ca)) == site.lifetime_days() == 824
-    assert "signature type: RSA" in s_client(site.port, "-tls1_2", "-sigalgs", "RSA+SHA256")
+    assert "signature type: rsa" in s_client(site.port, "-tls1_2", "-sigalgs", "RSA+SHA256").lower()
     for version in ("-tls1_2", "-tls1_3"):  # ECDSA costs the broker much less.
-        assert "signature type: ECDSA" in s_client(site.port, version)
+        assert "signature type: ecdsa" in s_client(site.port, version).lower()
 
 
 @pytest.mark.parametrize("days, ca_days, days_after", [

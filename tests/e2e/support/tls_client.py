@@ -30,7 +30,8 @@ def context(authority, certificate=None, version=None, check=True):
 
 def rsa_only(ca):
     """Returns the TLS context of a client with the only cipher of many Tasmota devices."""
-    made = ssl.create_default_context(cafile=str(ca))
+    made = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    made.load_verify_locations(ca)
     made.maximum_version = ssl.TLSVersion.TLSv1_2
     made.set_ciphers("ECDHE-RSA-AES128-GCM-SHA256")
     return made
