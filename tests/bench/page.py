@@ -63,12 +63,12 @@ tandemq writes persistent messages to disk, and in a pair it also replicates the
 
 **Where tandemq loses:**
 
-- **Many quiet devices.** This is the typical load in a plant. A single node uses less CPU than
-  Mosquitto, but a new pair (`flushed`) uses 1.0 to 1.2 times as much, depending on the machine.
-  With `written`, which commits more often, a pair uses 1.1 to 1.5 times as much.
+- **Many quiet devices.** This is the typical load in a plant, and the result depends on the
+  machine. A single node uses 0.7 to 1.1 times as much CPU as Mosquitto, and a new pair (`flushed`)
+  1.0 to 1.9 times. With `written`, which commits more often, a pair uses 1.1 to 3 times as much.
 - **Latency.** Mosquitto acknowledges a message from memory, many times faster than tandemq can
   commit it for a persistent session.
-- **Large payloads.** A pair uses four to five times as much CPU as Mosquitto, because it encrypts
+- **Large payloads.** A pair uses four to six times as much CPU as Mosquitto, because it encrypts
   the data for the standby, and checksums and writes it on both nodes.
 - **Startup with a long queue.** Startup time grows with the number of queued messages.
 - **Disk wear.** tandemq writes several times the payload size, which matters on an SD card or eMMC.
