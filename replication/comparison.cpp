@@ -46,7 +46,9 @@ std::size_t digest_work(const State& state, std::size_t slot) {
 
 }  // namespace
 
-void Comparison::begin() {
+void Comparison::request(Instant now) {
+  const bool is_held = now < std::exchange(held_until_, {});
+  if (phase_ == Phase::under_way || (is_held && phase_ != Phase::none)) return;
   *this = Comparison();
   phase_ = Phase::under_way;
 }

@@ -27,7 +27,10 @@ class Comparison {
     broken,     // The comparison was interrupted.
   };
 
-  void begin();
+  // Begins a comparison, unless one is running or its result is held. Ends the hold.
+  void request(Instant now);
+  // Keeps the result for a caller that has stopped waiting, and will repeat its request by `until`.
+  void hold_result(Instant until) { held_until_ = until; }
   void sent(const StateDigest& ours, bool is_last);
   // Compares the standby's digest with the one sent last. Ignores a digest that was not requested.
   void receive(const StateDigest& theirs);
@@ -59,6 +62,7 @@ class Comparison {
   std::uint64_t ours_ = 0;
   std::uint64_t theirs_ = 0;
   std::string why_;
+  Instant held_until_;
 };
 
 class DigestParts {

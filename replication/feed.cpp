@@ -196,11 +196,11 @@ Instant Feed::silent_since() const {
 
 // ---------------------------------------------------------------- a comparison
 
-Result<void> Feed::begin_comparison() {
+Result<void> Feed::begin_comparison(Instant now) {
   if (stream_.phase() == Phase::absent) return failure("no standby is connected");
   if (stream_.phase() != Phase::streaming)
     return failure("the standby is catching up: ask again later");
-  if (comparison_.phase() != Comparison::Phase::under_way) comparison_.begin();
+  comparison_.request(now);
   return {};
 }
 

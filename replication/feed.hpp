@@ -83,9 +83,10 @@ class Feed {
   void align_pings(Instant origin) { link_.align_pings(origin); }
 
   // ---- A comparison of the whole State.
-  // Starts to compare this node's State with the standby's. A running comparison continues instead.
+  // Starts to compare this node's State with the standby's. See Comparison::request().
   // Fails if no standby is connected and caught up.
-  Result<void> begin_comparison();
+  Result<void> begin_comparison(Instant now);
+  void hold_comparison(Instant until) { comparison_.hold_result(until); }
   // Sends the standby the digest of the next part of the State, if a running comparison needs one.
   // The State must be at the end of the log.
   void send_comparison();

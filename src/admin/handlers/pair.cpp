@@ -34,6 +34,7 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kVerifyTimeout = 25s;  // tandemqctl waits for 30 s.
+constexpr Seconds kVerifyHold = 10s;     // The time to repeat a request that has timed out.
 constexpr Milliseconds kOutcomePollInterval = 10ms;
 constexpr Seconds kRecordTimeout = 5s;
 constexpr Milliseconds kFenceReplyTimeout = 35s;  // The fence command may run for 30 s.
@@ -54,9 +55,9 @@ Json to_json(const Comparison& seen) {
 
 // Compares the nodes part by part, while the broker keeps running.
 Result<Json> verify(const AdminContext& admin, const Json&) {
-  const auto parts_before = ask(admin.runner, [&admin](Primary&, Instant) {
+  const auto parts_before = ask(admin.runner, [&admin](Primary&, Instant now) {
     Feed& feed = admin.runner.feed();
-    return feed.begin_comparison()
+    return feed.begin_comparison(now)
         .map([&feed] { return feed.comparison().parts(); })
         .map_error([](const Error& why) {
           return Error{fmt::format("Nothing was compared: {}.", why.text)};
@@ -75,7 +76,12 @@ Result<Json> verify(const AdminContext& admin, const Json&) {
     has_advanced = seen->parts() != *parts_before;
     std::this_thread::sleep_for(kOutcomePollInterval);
   }
-  if (has_advanced) return failure(std::string(kStillComparing));
+  if (has_advanced) {
+    admin.runner.post([&runner = admin.runner](Primary&, Instant now) {
+      runner.feed().hold_comparison(now + kVerifyHold);
+    });
+    return failure(std::string(kStillComparing));
+  }
   return failure(
       "The comparison has not advanced for {} s. Check the standby's lag with 'tandemqctl status'.",
       kVerifyTimeout.count());

@@ -205,6 +205,26 @@ def test_verify_waits_for_a_comparison_that_outlasts_a_request(pair, proxy, role
     assert time.monotonic() - began > 25
 
 
+@pytest.mark.once
+def test_verify_waits_for_no_second_comparison_if_the_first_ends_between_requests(pair, proxy):
+    cluster, parts = pair(peer_ports=proxy.between), 27
+    import_sessions(cluster.primary, parts * 256, qos=1)
+    cluster.await_equal()
+    ctl = Ctl(cluster.primary.directory / "admin.sock")
+    proxy.to[cluster.standby.name].delay_s = 1
+    with pytest.raises(subprocess.TimeoutExpired):
+        ctl.run("verify", timeout_s=5)
+    cluster.until(lambda: "is still running" in cluster.primary.text(), "the request to end",
+                  timeout_s=60)
+    proxy.to[cluster.standby.name].delay_s = 0
+    with cluster.primary.connected() as client:
+        for i in range(parts):  # Each takes a round trip, like a part.
+            client.publish(f"later/{i}", b"x", 1, retain=True)
+    held, fresh = (json.loads(cluster.primary.ctl("verify").stdout) for _ in range(2))
+    assert held["verdict"] == fresh["verdict"] == "equal"
+    assert held["first_lsn"] + parts <= fresh["first_lsn"]
+
+
 def test_verify_that_could_not_be_done_is_neither_yes_nor_no(pair):
     cluster = pair()
     cluster.await_sync()

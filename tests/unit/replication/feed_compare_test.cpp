@@ -47,7 +47,7 @@ TEST_CASE("all sessions are compared when somebody asks, a part at a time, witho
   CompareFixture fixture;
   fixture.feed.send_comparison();
   CHECK(fixture.frames<StateDigest>().empty());
-  REQUIRE(fixture.feed.begin_comparison().has_value());
+  REQUIRE(fixture.feed.begin_comparison(Instant{}).has_value());
   std::uint32_t next = 0;
   while (fixture.feed.comparison().wants_part()) {
     const StateDigest part = fixture.answer();
@@ -62,15 +62,15 @@ TEST_CASE("all sessions are compared when somebody asks, a part at a time, witho
 
 TEST_CASE("a second request joins the comparison that is running") {
   CompareFixture fixture;
-  REQUIRE(fixture.feed.begin_comparison().has_value());
+  REQUIRE(fixture.feed.begin_comparison(Instant{}).has_value());
   const StateDigest first = fixture.answer();
-  REQUIRE(fixture.feed.begin_comparison().has_value());
+  REQUIRE(fixture.feed.begin_comparison(Instant{}).has_value());
   CHECK(fixture.answer().first_session == first.last_session);
 }
 
 TEST_CASE("a digest that differs ends the comparison and not the link") {
   CompareFixture fixture;
-  REQUIRE(fixture.feed.begin_comparison().has_value());
+  REQUIRE(fixture.feed.begin_comparison(Instant{}).has_value());
   fixture.answer(1);
   CHECK(fixture.feed.comparison().phase() == Phase::differs);
   CHECK_FALSE(fixture.feed.take_hang_up().has_value());
@@ -78,11 +78,11 @@ TEST_CASE("a digest that differs ends the comparison and not the link") {
 
 TEST_CASE("a comparison waits for records that are to be sent first, and ends with the link") {
   CompareFixture fixture;
-  REQUIRE(fixture.feed.begin_comparison().has_value());
+  REQUIRE(fixture.feed.begin_comparison(Instant{}).has_value());
   for (int i = 0; i < 10; ++i) fixture.append(kMegabyte);
   fixture.feed.send_comparison();
   CHECK(fixture.frames<StateDigest>().empty());
   fixture.feed.disconnected(fixture.now);
   CHECK(fixture.feed.comparison().phase() == Phase::broken);
-  CHECK_FALSE(fixture.feed.begin_comparison().has_value());  // Nobody is there.
+  CHECK_FALSE(fixture.feed.begin_comparison(Instant{}).has_value());  // Nobody is there.
 }
