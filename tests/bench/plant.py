@@ -64,6 +64,7 @@ All of these tests use a single node. Memory is the growth of the resident set, 
 kernel's socket buffers.
 
 - **Queued messages** accumulate for one offline client, with `memory.message_cache_bytes = 1M`.
+  Memory is read after the allocator has returned its free pages.
 - **Startup** is the time from process start to the first CONNACK, after a clean shutdown and with
   the store in the page cache.
 - **Logins:** 50 users log in again after the broker has been killed and restarted. Mosquitto checks

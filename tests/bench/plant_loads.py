@@ -40,7 +40,9 @@ FILL = "fill --connections 2 --qos 1 --window 1000 --pid 0"
 # the difference must be much larger than that.
 BACKLOGS = {"tandemq": (1_000_000, 5_000_000), "mosquitto": (20_000, 100_000)}
 LONG_QUEUE = 10_000_000
-TABLES_DELAY_S = 1.2  # tandemq begins to move a waiting message to its tables after a second.
+# tandemq begins to move a waiting message to its tables after a second, and jemalloc then keeps the
+# freed pages for ten more. In the first reading, these pages would hide a part of the growth.
+SETTLE_S = 16
 COUNTED_SYNC = """\
 #include <fcntl.h>
 #include <stdlib.h>
@@ -186,7 +188,7 @@ class Loads:
         """Measures the mean share of a core that a node of a pair uses without any client."""
         programs = self.options.before if subject.earlier else None
         with replicated.Pair(self.run, subject.options, programs=programs) as pair:
-            time.sleep(TABLES_DELAY_S)
+            time.sleep(SETTLE_S)
             pids = [node.process.pid for node in pair.nodes]
             used_us = sinks.cpu_during(pids, lambda: time.sleep(IDLE_S))
         return {"idle_percent": used_us / len(pids) / IDLE_S / 1e4}
@@ -252,7 +254,7 @@ class Loads:
         """Queues `messages` more messages, and returns the broker's resident memory."""
         self.run.run_load(broker, f"{FILL} --messages {messages}", 600)
         if broker.name == "tandemq":
-            time.sleep(TABLES_DELAY_S)
+            time.sleep(SETTLE_S)
         await_quiet(broker.process.pid)
         return resident_bytes(broker.process.pid)
 
