@@ -4,7 +4,7 @@
 // they return or are forgotten.
 //
 // A client with a generated id and no session returns under another id. So a new client of the same
-// *family* (host, user and prefix of the id) stands in for an absent one. A client takes about 100
+// *family* (host, user and prefix of the id) stands in for an absent one. A client takes about 80
 // bytes. Pure; owned by OutageWatch; core thread. All times are log time.
 #pragma once
 
@@ -92,9 +92,10 @@ class Roster {
   struct Member {
     Instant missing_since{};  // Zero unless the client is missing.
     std::uint32_t family = 0;
-    std::uint32_t roll = 0;  // The client is connected if this equals roll_.
-    bool stands_in = false;  // Whether the client was added to stand_ins_ in that roll call.
+    std::uint32_t roll : 31 = 0;  // The client is connected if this equals roll_.
+    bool stands_in : 1 = false;   // Whether the client was added to stand_ins_ in that roll call.
   };
+  static_assert(sizeof(Member) <= 16, "an idle connection stays within its budget");
   using Members = std::map<std::string, Member, std::less<>>;
   struct Backlog {
     bool restarts = true;
@@ -113,7 +114,7 @@ class Roster {
 
   Members members_;
   std::map<std::uint32_t, std::size_t> stand_ins_;  // The unused ones, by family.
-  std::uint32_t roll_ = 1;
+  std::uint32_t roll_ : 31 = 1;
   Count count_;
   Instant served_at_;
   Instant hold_from_ = Instant::never();
