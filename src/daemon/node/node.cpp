@@ -733,7 +733,7 @@ void Node::poll_timeline() {
 void Node::drain_recorder() {
   const auto drain = [this](timeline::Recorder& recorder) {
     if (recorder.empty()) return;
-    std::vector<timeline::Entry> entries = recorder.take();
+    std::deque<timeline::Entry> entries = recorder.take();
     for (timeline::Entry& entry : entries) {
       entry.at.ms = wall_ms(entry.at.ms);
       if (entry.last != Instant{}) entry.last.ms = wall_ms(entry.last.ms);

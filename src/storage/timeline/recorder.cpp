@@ -43,7 +43,7 @@ void Recorder::add(Entry entry) {
   if (!add_to_sum(kind_key, entry)) begin_sum(kind_key, std::move(entry));
 }
 
-std::vector<Entry> Recorder::take() {
+std::deque<Entry> Recorder::take() {
   return std::exchange(*this, Recorder()).entries_;
 }
 

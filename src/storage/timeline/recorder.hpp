@@ -13,8 +13,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <unordered_map>
-#include <vector>
 
 namespace tandemq::timeline {
 
@@ -25,7 +25,7 @@ class Recorder {
   // Records the entry, whose times are log time, and cuts its long texts with shorten().
   void add(Entry entry);
   // Returns and forgets all entries, in the order of their first events.
-  std::vector<Entry> take();
+  std::deque<Entry> take();
   [[nodiscard]] bool empty() const { return entries_.empty(); }
 
  private:
@@ -34,7 +34,8 @@ class Recorder {
   void begin_sum(std::uint64_t key, Entry&& entry);
   void keep(Entry&& entry);
 
-  std::vector<Entry> entries_;
+  // A vector would hold up to three times kKindBytesMax while it grows.
+  std::deque<Entry> entries_;
   // The keys of both maps are hashes of the fields that the entries have in common.
   std::unordered_map<std::uint64_t, std::size_t> sums_;         // Indexes into entries_.
   std::unordered_map<std::uint64_t, std::size_t> own_entries_;  // Counts by kind and client.

@@ -14,6 +14,7 @@
 #include <mutex>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace tandemq::timeline {
 namespace {
@@ -373,11 +374,11 @@ void Service::add(Entry entry) {
   add_all({std::move(entry)});
 }
 
-void Service::add_all(std::vector<Entry> entries) {
+void Service::add_all(std::deque<Entry> entries) {
   const std::lock_guard lock(shared_->mutex);
-  for (Entry& entry : entries) {
-    entry.node = shared_->node;
-    shared_->queue(std::move(entry));
+  for (; !entries.empty(); entries.pop_front()) {  // The backlog reuses the freed memory.
+    entries.front().node = shared_->node;
+    shared_->queue(std::move(entries.front()));
   }
   shared_->has_work.notify_one();
 }

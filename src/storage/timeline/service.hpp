@@ -13,11 +13,11 @@
 #include "storage/timeline/entry.hpp"
 #include "storage/timeline/retention.hpp"
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
 #include <thread>
-#include <vector>
 
 namespace tandemq::timeline {
 
@@ -34,7 +34,7 @@ class Service {
   // These queue entries whose times are wall time, and fill in Entry::node. The events of clients
   // are stored and shared within a second, and the other kinds at once.
   void add(Entry entry);
-  void add_all(std::vector<Entry> entries);
+  void add_all(std::deque<Entry> entries);
   // Shares a sample at once, and stores it within 30 seconds.
   void add_sample(const Sample& sample);
 

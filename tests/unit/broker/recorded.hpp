@@ -12,9 +12,9 @@ namespace tandemq {
 template <class... Kinds>
 std::vector<timeline::Entry> recorded(Fixture& fixture, Kinds... kinds) {
   timeline::Recorder copy = fixture.context().telemetry.notes.recorder;
-  std::vector<timeline::Entry> entries = copy.take();
-  std::erase_if(entries,
-                [&](const timeline::Entry& entry) { return ((entry.kind != kinds) && ...); });
+  std::vector<timeline::Entry> entries;
+  for (const timeline::Entry& entry : copy.take())
+    if (((entry.kind == kinds) || ...)) entries.push_back(entry);
   return entries;
 }
 

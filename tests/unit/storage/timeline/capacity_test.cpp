@@ -32,7 +32,8 @@ struct Trial {
   // Writes like the Service, which stores the samples of 30 seconds as one entry.
   void pass(Milliseconds time) {
     now += time;
-    std::vector<Entry> entries = recorder.take();
+    const std::deque<Entry> recorded = recorder.take();
+    std::vector<Entry> entries(recorded.begin(), recorded.end());
     if ((now - kStart) % 30s == 0ms)
       entries.push_back({.at = now, .kind = Kind::sample, .data = std::string(170, 's')});
     for (Entry& entry : entries) entry.node = "broker-a";

@@ -15,7 +15,7 @@ TEST_CASE("the recorder sums equal drops, and keeps the order of a client's conn
     for (const Kind kind : {Kind::dropped, Kind::connected, Kind::disconnected})
       recorder.add(
           {.at = Instant{time}, .kind = kind, .subject = "pump", .text = std::to_string(time)});
-  const std::vector<Entry> entries = recorder.take();
+  const std::deque<Entry> entries = recorder.take();
   REQUIRE(entries.size() == 5);
   CHECK(entries[0] == Entry{Instant{1}, Instant{2}, Kind::dropped, "", "pump", "", "", "2", 2});
   CHECK(entries[3].kind == Kind::connected);
@@ -30,7 +30,7 @@ TEST_CASE("the recorder names each device of a fleet, even after a noisy client"
     recorder.add({.kind = Kind::disconnected, .subject = "noisy", .text = text});
   for (int i = 0; i < 19'000; ++i)
     recorder.add({.kind = Kind::disconnected, .subject = std::to_string(i), .text = text});
-  const std::vector<Entry> entries = recorder.take();
+  const std::deque<Entry> entries = recorder.take();
   CHECK(entries.size() == 19'000 + 65);
   CHECK(entries.back().subject == "18999");
 }
@@ -56,7 +56,7 @@ TEST_CASE(
       }
       const Entry takeover{.kind = Kind::role, .subject = "b", .code = "took_over"};
       recorder.add(takeover);
-      std::vector<Entry> entries = recorder.take();
+      std::deque<Entry> entries = recorder.take();
       CHECK(entries.back() == takeover);
       entries.pop_back();
       CHECK(entries.size() * kEntryTextMax <= Recorder::kKindBytesMax);
