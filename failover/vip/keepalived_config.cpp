@@ -60,6 +60,9 @@ vrrp_instance tandemq {
     # A client that has missed the move would send to the old node for seconds. So the node that
     # holds the virtual IP announces it to the whole network every second.
     garp_master_refresh 1
+    # A late advert lets both nodes announce it for a moment. The node that yields then sends one
+    # more advert, so that the holder announces it last.
+    higher_prio_send_advert true
 
     # Adverts are sent only to the other node, and accepted only from it.
     unicast_src_ip %own_address%

@@ -3,6 +3,7 @@ know only that address. tests/bench/takeover.py measures how long it takes."""
 
 import json
 import os
+import re
 import signal
 
 import pytest
@@ -10,7 +11,7 @@ import pytest
 from support import wire
 from support.net_failover import fail_over
 from support.netns import address
-from support.pair import EARLY_TAKEOVER, long_timeouts
+from support.pair import EARLY_TAKEOVER, as_shipped, long_timeouts
 from support.paths import CTL
 from support.scale import scaled
 
@@ -58,6 +59,21 @@ def test_a_primary_that_hangs_is_outbid_and_gives_the_address_up_when_it_wakes(n
     assert (hung.run_directory / "role").read_text() == "0\n"
     pair.until(lambda: (successor.run_directory / "claim").read_text() == "0\n",
                "the end of the claim")
+
+
+def test_the_new_holder_announces_the_address_again_after_the_old_one_has_yielded(net_pair):
+    """Clients believe the last gratuitous ARP. Without higher_prio_send_advert, keepalived 2.2.7
+    left them with the dead node for a second after 32 of 80 late adverts."""
+    pair = net_pair(policy="gateway", timing=as_shipped)
+    for number in range(3):  # An advert may also cross the takeover by chance.
+        lost, keepalived = pair.primary, pair.keepalived[pair.standby.name]
+        before = len(keepalived.text())
+        fail_over(pair, lambda node: node.kill(), b"%d" % number)
+        pair.until(lambda: re.search("with lower priority.*\n.*gratuitous ARP",
+                                     keepalived.text()[before:]),
+                   "an announcement in response to the old holder's last advert")
+        lost.launch()
+        pair.await_sync()
 
 
 def test_after_a_partition_the_newer_term_wins_and_nothing_is_thrown_away(net_pair):
