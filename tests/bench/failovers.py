@@ -32,7 +32,8 @@ delivered twice.**
 
 The table shows how long deliveries paused. Each fault begins within seconds of the previous
 recovery. This can delay the takeover after a network fault, because the standby must first confirm
-that its gateway responds steadily.
+that its gateway responds steadily. A client that connects just as the virtual IP moves loses its
+SYN, and its kernel repeats that a second later.
 
 """
 LABELS = {

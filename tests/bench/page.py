@@ -68,7 +68,7 @@ tandemq writes persistent messages to disk, and in a pair it also replicates the
   1.0 to 1.9 times. With `written`, which commits more often, a pair uses 1.1 to 3 times as much.
 - **Latency.** Mosquitto acknowledges a message from memory, many times faster than tandemq can
   commit it for a persistent session.
-- **Large payloads.** A pair uses four to six times as much CPU as Mosquitto, because it encrypts
+- **Large payloads.** A pair uses four to seven times as much CPU as Mosquitto, because it encrypts
   the data for the standby, and checksums and writes it on both nodes.
 - **Startup with a long queue.** Startup time grows with the number of queued messages.
 - **Disk wear.** tandemq writes several times the payload size, which matters on an SD card or eMMC.
@@ -89,7 +89,7 @@ The brokers and the load generator share one machine. Unless a section states ot
 
 A ratio is tandemq's figure divided by the other broker's, so a ratio below 1 favours tandemq.
 Ratios carry over to other machines better than absolute figures do. On shared virtual machines,
-absolute figures can differ by a factor of two or more between runs, and ratios by 50% or more.
+absolute figures can differ by a factor of five between runs, and ratios by 50% or more.
 No test uses a physical network or runs for long.
 [Testing](../internals/testing.md#benchmarks) explains how to repeat the measurements.
 """
