@@ -262,6 +262,8 @@ def test_a_switchover_moves_the_lead_at_the_witness_too(witnessed):
 def test_without_the_witness_a_switchover_is_refused_and_the_primary_goes_on(witnessed):
     pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
+    pair.until(lambda: a.status()["failover"]["verdict"]["state"] == "ready",
+               "the standby to report that it has read the pair's record")
     pair.network.cut("b", "witness", network="witness")
     with pair.connect("client") as client:
         declined = switch_over(pair, a, "The witness does not respond, and")
