@@ -77,9 +77,8 @@ class Soak:
 
     def _verify_timeline(self, since):
         rows = {(row["at"], row["kind"], row["code"], row["subject"], row["node"]): row
-                for row in self.faults.saved_events + self.plant.events(since)
-                if row["at"] >= since * 1000}
-        events = [rows[key] for key in sorted(rows)]
+                for row in self.faults.saved_events + self.plant.events(0)}
+        events = truth.events_since((rows[key] for key in sorted(rows)), since)
         delivered = {(alert.get("kind"), alert["subject"])
                      for post in self.hook.posts for alert in post["alerts"]}
         gaps = [gap for gap in self.load.gaps if gap[0] >= since]

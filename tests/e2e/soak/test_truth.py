@@ -3,7 +3,7 @@
 import pytest
 
 from soak.on_call import RULES, objection
-from soak.truth import verify_outages, verify_warnings
+from soak.truth import events_since, verify_outages, verify_warnings
 
 pytestmark = pytest.mark.once
 
@@ -22,6 +22,14 @@ def test_only_a_power_cut_excuses_an_outage_that_is_reported_too_long(start, bla
     events = [{"at": start * 1000, "downtime_ms": (110 - start) * 1000, "code": "reboot",
                "accuracy": "at most"}]
     assert verify_outages(events, [(100, 110)], blackouts)[0][0] == is_true
+
+
+@pytest.mark.parametrize("start, end, verdicts", [
+    (101, 110, [True]), (97, 110, [True]), (80, 110, [False]), (95, 99, [False])])
+def test_an_outage_counts_if_it_ends_after_the_load_has_begun(start, end, verdicts):
+    events = events_since([{"at": start * 1000, "downtime_ms": (end - start) * 1000,
+                            "code": "reboot", "accuracy": "at most"}], since=100)
+    assert [is_true for is_true, _ in verify_outages(events, [(101, 110)], [101])] == verdicts
 
 
 @pytest.mark.parametrize("kind", RULES)

@@ -12,6 +12,12 @@ UNSYNCED_S = 10
 WARNINGS = {"queue_full": "queue_near_limit", "disk_full": "disk_filling"}
 
 
+def events_since(events, since):
+    """Returns the events that had not ended before `since`. An outage after a power cut may be
+    dated up to UNSYNCED_S too early, so its start does not decide."""
+    return [row for row in events if row["at"] + row.get("downtime_ms", 0) >= since * 1000]
+
+
 def verify_outages(events, gaps, blackouts=()):
     """Returns whether the report is true, and a line, for each outage and each unreported gap.
     `blackouts` are times at which both nodes were without power."""
