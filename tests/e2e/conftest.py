@@ -135,9 +135,10 @@ def checked_responses(request):
         pytest.fail(report, pytrace=False)
 
 
-@pytest.fixture
+@pytest.fixture(autouse=True)
 def tmp_path(temporary_directory):
-    """As that of pytest, but beside the other files of the test, and removed after it."""
+    """As that of pytest, but beside the other files of the test, and removed after it. Autouse
+    fixtures end last, so the other fixtures have stopped their programs by then."""
     with tempfile.TemporaryDirectory(prefix="test-") as directory:
         yield pathlib.Path(directory)
 
