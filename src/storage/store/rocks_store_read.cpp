@@ -18,6 +18,8 @@
 namespace tandemq {
 namespace {
 
+constexpr std::size_t kScanReadBytes = 128U << 10U;  // Otherwise each 4 KB block costs a pread().
+
 // The number of bytes after the common prefix of two keys that the search distinguishes.
 constexpr std::size_t kSearchBytes = 24;
 
@@ -161,6 +163,8 @@ Result<void> RocksStore::read_table(
   std::string from;
   rocksdb::ReadOptions reading;
   reading.fill_cache = false;
+  // A bad sector would fail the blocks that are read with it, and a repair must save those.
+  if (!options_.skipped) reading.readahead_size = kScanReadBytes;
   const NewRows new_rows = [&] { return Rows(db_->NewIterator(reading, family)); };
   while (true) {
     const Rows rows = new_rows();
@@ -187,6 +191,7 @@ Result<void> RocksStore::read_summaries(
     ByteView from, const std::function<void(ByteView key, ByteView value)>& visit) const {
   rocksdb::ReadOptions reading;
   reading.fill_cache = false;
+  reading.readahead_size = kScanReadBytes;
   const Rows rows(db_->NewIterator(reading, summaries()));
   for (rows->Seek(slice(from)); rows->Valid(); rows->Next())
     visit(view(rows->key()), view(rows->value()));
