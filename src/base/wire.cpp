@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstring>
 
 #include <endian.h>
 
@@ -17,9 +18,11 @@ std::uint32_t Reader::u32() {
 }
 
 std::uint64_t Reader::u64() {
-  if (!need(8)) return 0;
-  const std::uint64_t high = u32();
-  return (high << 32U) | u32();
+  std::uint64_t raw = 0;
+  if (!need(sizeof raw)) return 0;
+  std::memcpy(&raw, rest_.data(), sizeof raw);
+  rest_.remove_prefix(sizeof raw);
+  return be64toh(raw);
 }
 
 std::uint32_t Reader::long_variable_u32() {

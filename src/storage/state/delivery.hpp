@@ -12,6 +12,11 @@
 
 namespace tandemq {
 
+// Returns the bytes that a delivery's Subscription Identifiers add to its size. `ids` may be null.
+inline std::size_t size_of_identifiers(const SubscriptionIds* ids) {
+  return ids != nullptr ? ids->size() * sizeof(SubscriptionIds::value_type) : 0;
+}
+
 struct DeliveryFields {
   std::uint64_t share = 0;     // The key of the shared subscription, or 0.
   std::uint64_t sequence = 0;  // Identifies the delivery within its queue; ascending.
@@ -39,8 +44,7 @@ struct Delivery : DeliveryFields {
   [[nodiscard]] MessageId message_id() const { return summary.id; }
   // Returns the size in bytes of the message and of this delivery's Subscription Identifiers.
   [[nodiscard]] std::size_t size() const {
-    const std::size_t ids = subscription_ids != nullptr ? subscription_ids->size() : 0;
-    return summary.size + ids * sizeof(SubscriptionIds::value_type);
+    return summary.size + size_of_identifiers(subscription_ids);
   }
   [[nodiscard]] Instant expires_at() const { return summary.expires_at; }
   [[nodiscard]] bool expired_at(Instant now) const { return expires_at() <= now; }
@@ -64,6 +68,12 @@ struct DeliveryEntry : DeliveryFields {
     }
     return delivery;
   }
+};
+
+// A delivery as a row of Table::queue has it.
+struct RowDelivery {
+  MessageId message{};     // None once released.
+  DeliveryEntry delivery;  // The delivery, without a reference to its message.
 };
 
 }  // namespace tandemq

@@ -13,17 +13,17 @@ MessageRow::MessageRow(const std::vector<MessageRef>& unpacked) : alive(unpacked
   messages_.assign(entries);
 }
 
-MessageRow::MessageRow(const std::vector<PackedMessage>& packed) : alive(packed.size()) {
-  std::vector<decltype(messages_)::Entry> entries;
-  entries.reserve(packed.size() + 1);
-  digests_.reserve(packed.size());
-  for (const PackedMessage& one : packed) {
-    entries.push_back({number(one.id), static_cast<std::uint64_t>(one.expires_at.ms), one.size,
-                       one.references + std::uint64_t{1}});
-    digests_.push_back(one.digest);
+MessageRow::MessageRow(const std::vector<PackedMessage>& packed)
+    : alive(packed.size()), digests_(packed.size()) {
+  std::vector<decltype(messages_)::Entry> entries(packed.size() + 1);
+  for (std::size_t i = 0; const PackedMessage& one : packed) {
+    entries[i] = {number(one.id), static_cast<std::uint64_t>(one.expires_at.ms), one.size,
+                  one.references + std::uint64_t{1}};
+    digests_[i++] = one.digest;
   }
   // A temporary entry gives kPacked a byte, so that its first change does not re-encode the row.
-  entries.emplace_back(entries.back())[kPacked] = 0;
+  entries.back() = entries.front();
+  entries.back()[kPacked] = 0;
   messages_.assign(entries);
   messages_.erase(packed.size());
 }
@@ -73,6 +73,13 @@ bool MessageTable::holds(MessageId id) const {
 bool MessageTable::seek(MessageId id) {
   sought_row_ = find_packed(id).first;
   return sought_row_ != nullptr || find_unpacked(id) != nullptr;
+}
+
+std::optional<std::pair<std::size_t, MessageSummary>> MessageTable::find_sought(
+    MessageId id) const {
+  const auto [row, i] = find_packed_in(sought_row_, id);
+  if (row == nullptr) return std::nullopt;
+  return std::pair(i, row->summary(i));
 }
 
 MessageSummary MessageTable::summary(MessageId id) const {
@@ -143,7 +150,7 @@ MessageSummary MessageTable::add_packed_reference(MessageId id) {
   }
   const auto [row, i] = sought.first != nullptr ? sought : existing_packed(id);
   const MessageSummary message = row->summary(i);
-  row->messages_.set(i, MessageRow::kPacked, row->messages_.get(i, MessageRow::kPacked) + 1);
+  row->messages_.increment(i, MessageRow::kPacked);
   return message;
 }
 

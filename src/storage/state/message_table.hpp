@@ -14,6 +14,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -71,6 +72,9 @@ class MessageTable {
   // Returns holds(id), and remembers the row of a packed message. The next search within that row
   // is then quick.
   [[nodiscard]] bool seek(MessageId id);
+  // Returns the index and the summary of a message that is packed in the row of the last seek().
+  [[nodiscard]] std::optional<std::pair<std::size_t, MessageSummary>> find_sought(
+      MessageId id) const;
   [[nodiscard]] std::size_t size() const { return unpacked_.size() + packed_count_; }
   [[nodiscard]] std::size_t packed_count() const { return packed_count_; }
   // Return the summary and the digest of a message, which must be in the table.
@@ -95,6 +99,10 @@ class MessageTable {
   // Counts a new packed delivery of a message that the table holds, and returns the message's
   // summary. Neither packs nor unpacks the message.
   MessageSummary add_packed_reference(MessageId id);
+  // Does the same for the message at an index from find_sought().
+  void add_sought_reference(std::size_t i) {
+    sought_row_->messages_.increment(i, MessageRow::kPacked);
+  }
   // Turns the reference of a packed delivery into that of a DeliveryEntry. Unpacks the message if
   // necessary, and returns it.
   StoredMessage& unpack_reference(MessageId id);
@@ -133,7 +141,7 @@ class MessageTable {
 
   MessageIndex unpacked_;
   Rows rows_;
-  const MessageRow* sought_row_ = nullptr;  // See seek().
+  MessageRow* sought_row_ = nullptr;  // See seek().
   std::size_t packed_count_ = 0;
 };
 

@@ -66,11 +66,11 @@ std::vector<MessageId> Outgoing::retained_messages() const {
   return ids;
 }
 
-void Outgoing::note_queued(const Delivery& delivery) {
-  queued_bytes_ += delivery.size();
-  if (delivery.expires_at().is_never()) return;
+void Outgoing::note_queued(std::size_t size, Instant expires_at) {
+  queued_bytes_ += size;
+  if (expires_at.is_never()) return;
   if (!backlog_) backlog_ = std::make_unique<Backlog>();
-  backlog_->expiry.earliest = std::min(backlog_->expiry.earliest, delivery.expires_at());
+  backlog_->expiry.earliest = std::min(backlog_->expiry.earliest, expires_at);
 }
 
 std::vector<std::uint64_t> Outgoing::find_expired(Instant now, std::size_t count) {
@@ -136,8 +136,8 @@ std::size_t Outgoing::restore(DeliveryEntry&& delivery) {
   if (delivery.phase == DeliveryPhase::queued) {
     if (queued_count() == 0) backlog_.reset();  // Sequences may begin again.
     const Delivery view = delivery.view();
-    note_queued(view);
     queued_size = view.size();
+    note_queued(queued_size, view.expires_at());
   } else {
     note_packet_id(delivery.packet_id);
     ++inflight_;
@@ -150,9 +150,17 @@ std::size_t Outgoing::add_packed(DeliveryEntry&& delivery, MessageId message,
                                  MessageTable& messages) {
   ENSURE(delivery.sequence >= next_sequence(), "sequences rise");
   if (!backlog_ || queued_count() == 0) backlog_ = std::make_unique<Backlog>();
-  const Delivery view = backlog_->packed.push_back(std::move(delivery), message, messages);
-  note_queued(view);
-  return view.size();
+  const std::size_t ids_size = size_of_identifiers(delivery.subscription_ids.get());
+  const MessageSummary summary = backlog_->packed.push_back(std::move(delivery), message, messages);
+  note_queued(summary.size + ids_size, summary.expires_at);
+  return summary.size + ids_size;
+}
+
+std::size_t Outgoing::restore_run(std::span<const RowDelivery> rows) {
+  if (packed_count() == 0) return 0;
+  const PackedQueue::Run run = backlog_->packed.append_run(rows);
+  note_queued(run.bytes, run.expires_at);
+  return run.count;
 }
 
 DeliveryEntry Outgoing::send(std::uint16_t packet_id) {

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace tandemq {
@@ -63,6 +64,9 @@ class Outgoing {
   // Appends a queued delivery in packed form, and counts its reference in `messages`. Returns the
   // bytes by which the queue grows.
   std::size_t add_packed(DeliveryEntry&& delivery, MessageId message, MessageTable& messages);
+  // Appends the first of `rows` to the packed deliveries, if there are any, and returns their
+  // number. See PackedQueue::append_run().
+  std::size_t restore_run(std::span<const RowDelivery> rows);
   // Puts the oldest queued delivery in flight with this packet id, and returns an empty entry. A
   // QoS 0 delivery, whose `packet_id` is 0, is removed and returned instead.
   DeliveryEntry send(std::uint16_t packet_id);
@@ -90,8 +94,9 @@ class Outgoing {
   [[nodiscard]] std::size_t inflight_index(std::uint16_t packet_id) const;
   // Returns true if the id is certainly free, and false if it may be in flight.
   [[nodiscard]] bool is_known_free(std::uint16_t id) const;
-  void note_packet_id(std::uint16_t id);       // Records the id of a delivery that goes in flight.
-  void note_queued(const Delivery& delivery);  // Accounts for a delivery that joins the queue.
+  void note_packet_id(std::uint16_t id);  // Records the id of a delivery that goes in flight.
+  // Accounts for a delivery that joins the queue.
+  void note_queued(std::size_t size, Instant expires_at);
 
   Ring<DeliveryEntry> deliveries_;    // Sorted by sequence.
   std::unique_ptr<Backlog> backlog_;  // Allocated when a delivery can expire or is packed.

@@ -55,13 +55,15 @@ class PackedNumbers {
   void assign(const std::vector<Entry>& all) {
     *this = PackedNumbers();
     if (all.empty()) return;
-    bases_ = all.front();
+    Entry least = all.front();
     Entry most = all.front();
-    for (const Entry& entry : all)
-      for (std::size_t column = 0; column < kColumns; ++column) {
-        bases_[column] = std::min(bases_[column], entry[column]);
+    for (const Entry& entry : all) {
+      for_each_column([&](std::size_t column) {
+        least[column] = std::min(least[column], entry[column]);
         most[column] = std::max(most[column], entry[column]);
-      }
+      });
+    }
+    bases_ = least;
     for (std::size_t column = 0; column < kColumns; ++column)
       offsets_[column + 1] =
           static_cast<std::uint8_t>(offsets_[column] + width_of(most[column] - bases_[column]));
@@ -80,15 +82,24 @@ class PackedNumbers {
     assign(all);
   }
 
-  void push_back(const Entry& entry) {
-    for (std::size_t column = 0; column < kColumns; ++column) {
-      if (fits(column, entry[column])) continue;
-      std::vector<Entry> all = entries();
-      all.push_back(entry);
-      return assign(all);
-    }
-    encode({&entry, 1});
+  // Usually writes a single byte. After set(), a read of the next entry would stall the processor,
+  // because its word overlaps the one just written.
+  void increment(std::size_t i, std::size_t column) {
+    std::uint8_t& lowest = bytes_[i * stride() + offsets_[column]];
+    if (distance_max(column) == 0 || lowest == UINT8_MAX) return set(i, column, get(i, column) + 1);
+    ++lowest;
   }
+
+  void append(std::span<const Entry> more) {
+    bool all_fit = true;
+    for (const Entry& entry : more)
+      for_each_column([&](std::size_t column) { all_fit &= fits(column, entry[column]); });
+    if (all_fit) return encode(more);
+    std::vector<Entry> all = entries();
+    all.insert(all.end(), more.begin(), more.end());
+    assign(all);
+  }
+  void push_back(const Entry& entry) { append({&entry, 1}); }
 
   void erase(std::size_t i) {
     const auto first = bytes_.begin() + static_cast<std::ptrdiff_t>(i * stride());
@@ -103,6 +114,12 @@ class PackedNumbers {
   static_assert(std::endian::native == std::endian::little);
   static constexpr std::size_t kWordSize = sizeof(std::uint64_t);
 
+  // An unrolled loop. A start runs it for millions of entries.
+  template <std::size_t column = 0, class Visit>
+  [[gnu::always_inline]] static void for_each_column(Visit visit) {
+    visit(column);
+    if constexpr (column + 1 < kColumns) for_each_column<column + 1>(visit);
+  }
   static std::size_t width_of(std::uint64_t distance) {
     return static_cast<std::size_t>(64 - std::countl_zero(distance) + 7) / 8;
   }
@@ -127,12 +144,13 @@ class PackedNumbers {
     size_ += static_cast<std::uint32_t>(more.size());
     bytes_.resize(encoded_bytes() + kWordSize);
     std::uint8_t* out = bytes_.data() + begin;
+    const auto offsets = offsets_;  // A copy, because a write through `out` might alias a member.
     for (const Entry& entry : more) {
-      for (std::size_t column = 0; column < kColumns; ++column) {
+      for_each_column([&](std::size_t column) {
         const std::uint64_t distance = entry[column] - bases_[column];
-        std::memcpy(out + offsets_[column], &distance, kWordSize);
-      }
-      out += stride();
+        std::memcpy(out + offsets[column], &distance, kWordSize);
+      });
+      out += offsets.back();
     }
   }
 

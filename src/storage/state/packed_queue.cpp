@@ -3,6 +3,7 @@
 #include "base/ensure.hpp"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 
 namespace tandemq {
@@ -16,6 +17,11 @@ constexpr std::uint64_t kHasRowBit = 0x08;
 // Node n of the Fenwick tree, counted from 1, is the sum of this many chunks, up to the n-th.
 std::size_t chunks_of_node(std::size_t node) {
   return node & (~node + 1);
+}
+
+std::uint64_t flags_of(const DeliveryFields& delivery) {
+  return static_cast<std::uint64_t>(delivery.qos) | (delivery.retain ? kRetainBit : 0) |
+         (delivery.has_row ? kHasRowBit : 0);
 }
 
 }  // namespace
@@ -92,7 +98,8 @@ void PackedQueue::list_retained(std::vector<MessageId>& ids) const {
         ids.push_back(chunk.read(i).message_id());
 }
 
-Delivery PackedQueue::push_back(DeliveryEntry&& entry, MessageId message, MessageTable& messages) {
+MessageSummary PackedQueue::push_back(DeliveryEntry&& entry, MessageId message,
+                                      MessageTable& messages) {
   messages_ = &messages;
   if (chunks_.empty() || entry.sequence - chunks_.back().first_sequence >= kChunkSequences) {
     if (!chunks_.empty()) chunks_.back().deliveries.shrink_to_fit();
@@ -100,15 +107,38 @@ Delivery PackedQueue::push_back(DeliveryEntry&& entry, MessageId message, Messag
     append_count(0);
   }
   Chunk& chunk = chunks_.back();
-  const std::uint64_t flags = static_cast<std::uint64_t>(entry.qos) |
-                              (entry.retain ? kRetainBit : 0) | (entry.has_row ? kHasRowBit : 0);
   const std::uint64_t list = chunk.add_identifiers(std::move(entry.subscription_ids));
-  chunk.deliveries.push_back({entry.sequence, number(message), entry.share, flags, list});
+  chunk.deliveries.push_back({entry.sequence, number(message), entry.share, flags_of(entry), list});
   ++counts_.back();  // No other node includes the last chunk.
   ++size_;
-  return {{},
-          list == 0 ? nullptr : chunk.identifiers[list - 1].get(),
-          messages.add_packed_reference(message)};
+  return messages.add_packed_reference(message);
+}
+
+[[gnu::flatten]] PackedQueue::Run PackedQueue::append_run(std::span<const RowDelivery> rows) {
+  constexpr std::size_t kRunMax = 64;
+  Chunk& chunk = chunks_.back();
+  std::array<decltype(chunk.deliveries)::Entry, kRunMax> entries;
+  std::array<std::size_t, kRunMax> places;
+  Run run;
+  std::uint64_t last = last_sequence();
+  for (const auto& [message, entry] : rows.first(std::min(rows.size(), kRunMax))) {
+    if (entry.phase != DeliveryPhase::queued || entry.subscription_ids || entry.sequence <= last ||
+        entry.sequence - chunk.first_sequence >= kChunkSequences)
+      break;
+    const auto found = messages_->find_sought(message);
+    if (!found) break;
+    last = entry.sequence;
+    places[run.count] = found->first;
+    entries[run.count++] = {entry.sequence, number(message), entry.share, flags_of(entry), 0};
+    run.bytes += found->second.size;
+    run.expires_at = std::min(run.expires_at, found->second.expires_at);
+  }
+  if (run.count == 0) return run;
+  for (std::size_t i = 0; i < run.count; ++i) messages_->add_sought_reference(places[i]);
+  chunk.deliveries.append(std::span(entries).first(run.count));
+  counts_.back() += run.count;
+  size_ += run.count;
+  return run;
 }
 
 DeliveryEntry PackedQueue::take(std::size_t i) {

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,12 @@ namespace tandemq {
 
 class PackedQueue {
  public:
+  struct Run {
+    std::size_t count = 0;                  // The number of deliveries; may be 0.
+    std::size_t bytes = 0;                  // Their total size.
+    Instant expires_at = Instant::never();  // Their earliest expiry.
+  };
+
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] Delivery operator[](std::size_t i) const;
   // Returns the index of the first delivery with this sequence or a later one; size() if there is
@@ -26,10 +33,13 @@ class PackedQueue {
   // Appends to `ids` the message id of each delivery that has the retain flag.
   void list_retained(std::vector<MessageId>& ids) const;
 
-  // Appends a queued delivery of this message, counts the reference in `messages`, and returns a
-  // view that has only its size and expiry. The table must be the same each time, and must not
-  // move.
-  Delivery push_back(DeliveryEntry&& entry, MessageId message, MessageTable& messages);
+  // Appends a queued delivery of this message, counts the reference in `messages`, and returns the
+  // message's summary. The table must be the same each time, and must not move.
+  MessageSummary push_back(DeliveryEntry&& entry, MessageId message, MessageTable& messages);
+  // Appends the first of `rows` as push_back() would, but several times as fast. Stops at a
+  // delivery that is in flight, out of order or in the next chunk, has Subscription Identifiers, or
+  // whose message MessageTable::find_sought() does not find. The queue must not be empty.
+  Run append_run(std::span<const RowDelivery> rows);
   // Removes and returns delivery `i`. The result takes over its reference to the message.
   DeliveryEntry take(std::size_t i);
   Delivery set_has_row(std::size_t i);  // Returns the delivery, with only the id in its summary.

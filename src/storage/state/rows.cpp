@@ -140,7 +140,8 @@ void write_delivery(StagedWriter& block, const Delivery& delivery) {
     for (const std::uint32_t id : *delivery.subscription_ids) block.varint(id);
 }
 
-Result<QueueRow> read_queue_row(ByteView key, ByteView value) {
+// Flattened, because a start reads millions of deliveries.
+[[gnu::flatten]] Result<QueueRow> read_queue_row(ByteView key, ByteView value) {
   const TRY(opened, open_row(Table::queue, key, value));
   Reader key_fields(key);
   QueueRow row;

@@ -40,10 +40,6 @@ std::string session_fields(const Session& session);
 // Decodes a session's row. Returns null if the key or the fields are malformed.
 std::unique_ptr<Session> read_session_fields(ByteView key, Reader& fields);
 
-struct RowDelivery {
-  MessageId message{};     // None once released.
-  DeliveryEntry delivery;  // The delivery, without a reference to its message.
-};
 struct QueueRow {
   SessionId session{};
   std::vector<RowDelivery> deliveries;

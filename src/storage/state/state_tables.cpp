@@ -370,8 +370,11 @@ Result<void> State::restore_queue(ByteView key, ByteView value) {
   const std::size_t depth = owner.outgoing.queued_count();
   std::size_t lost = 0;
   std::string why;
-  for (RowDelivery& delivery : row->deliveries) {
-    const Result<void> restored = restore_delivery(owner, std::move(delivery));
+  for (std::span rest(row->deliveries); !rest.empty();) {
+    const Result<void> restored = restore_delivery(owner, std::move(rest.front()));
+    rest = rest.subspan(1);
+    // In a long queue, the next deliveries usually have their messages in the same row.
+    rest = rest.subspan(owner.outgoing.restore_run(rest));
     if (restored) continue;
     why = restored.error().text;
     ++lost;

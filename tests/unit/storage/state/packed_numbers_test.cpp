@@ -40,13 +40,20 @@ TEST_CASE("packed numbers behave like a vector, whatever their size") {
     std::vector<PackedNumbers<2>::Entry> model;
     for (int step = 0; step < 60; ++step) {
       const std::size_t i = model.empty() ? 0 : random() % model.size();
-      const std::uint64_t choice = model.empty() ? 3 : random() % 4;
+      const std::uint64_t choice = model.empty() ? 3 : random() % 6;
       if (choice == 0) {
         numbers.erase(i);
         model.erase(model.begin() + static_cast<std::ptrdiff_t>(i));
       } else if (choice == 1) {
         model[i][i % 2] = any();
         numbers.set(i, i % 2, model[i][i % 2]);
+      } else if (choice == 4) {
+        for (std::uint64_t times = random() % 300; times > 0; --times, ++model[i][i % 2])
+          numbers.increment(i, i % 2);
+      } else if (choice == 5) {
+        const std::vector<PackedNumbers<2>::Entry> more = {model[i], {any(), any()}, model.back()};
+        numbers.append(more);
+        model.insert(model.end(), more.begin(), more.end());
       } else {
         numbers.push_back(model.emplace_back(PackedNumbers<2>::Entry{any(), any()}));
       }

@@ -2,7 +2,9 @@
 // one only applies the mutations, and so never packs a message.
 #include "storage/state/packed_queue.hpp"
 
+#include "storage/journal/wire_fields.hpp"
 #include "storage/recovery/recover.hpp"
+#include "storage/state/rows.hpp"
 #include "storage/store/bodies.hpp"
 #include "tests/unit/storage/state/mutations.hpp"
 #include "tests/unit/storage/store/memory_store.hpp"
@@ -271,4 +273,50 @@ TEST_CASE("a queue on the disk leaves only its first deliveries and their messag
   CHECK(state.packed_message_count() == kCount - unpacked);
   CHECK(state.message_count() == kCount);
   CHECK(state.check().empty());
+}
+
+TEST_CASE("an invalid delivery anywhere in a row of a long queue is refused, and only that one") {
+  constexpr std::uint64_t kCount = 192;
+  constexpr std::uint64_t kBlock = first_sequence(1);
+  enum class Fault : std::uint8_t { repeated_sequence, in_flight, missing_message };
+  std::vector<PackedMessage> messages;
+  for (std::uint64_t id = 1; id <= kCount; ++id)
+    messages.push_back({MessageId{id}, Instant::never(), id, 10, 0});
+
+  for (const Fault fault : {Fault::repeated_sequence, Fault::in_flight, Fault::missing_message}) {
+    for (std::uint64_t invalid = kCount - kBlock + 1; invalid < kCount; ++invalid) {
+      INFO("fault ", static_cast<int>(fault), " at ", invalid);
+      const auto delivery_at = [&](std::uint64_t sequence) {
+        Delivery delivery;
+        delivery.sequence = sequence;
+        delivery.qos = mqtt::QoS::at_least_once;
+        delivery.summary.id = MessageId{sequence + 1};
+        if (sequence != invalid) return delivery;
+        if (fault == Fault::repeated_sequence) --delivery.sequence;
+        if (fault == Fault::missing_message) delivery.summary.id = MessageId{kCount + 1};
+        if (fault == Fault::in_flight) delivery.phase = DeliveryPhase::sent, delivery.packet_id = 1;
+        return delivery;
+      };
+      State state;
+      state.apply(tests::opened(kAnn, "ann"));
+      state.apply(SessionSuspended{kAnn, 60, Instant{1}});
+      REQUIRE(state.restore_packed(message_key(MessageId{1}), messages).has_value());
+      for (std::uint64_t first = 0; first < kCount; first += kBlock) {
+        std::string fields;
+        Writer writer(fields);
+        StagedWriter staged(writer);
+        for (std::uint64_t i = 0; i < kBlock; ++i) write_delivery(staged, delivery_at(first + i));
+        staged.flush();
+        const std::string key = queue_key(kAnn, block_of(first));
+        const auto restored = state.restore(Table::queue, key, seal_row(Table::queue, key, fields));
+        CHECK(restored.has_value() == (block_of(first) != block_of(invalid)));
+      }
+      state.finish_restore();
+      const Outgoing& outgoing = state.session(kAnn)->outgoing;
+      CHECK(outgoing.packed_count() == kCount - 1 - kUnpackedIdle);
+      CHECK(outgoing.queued_bytes() == 10 * (kCount - 1));
+      CHECK_FALSE(outgoing.find(invalid).has_value());
+      CHECK(state.message_count() == kCount - 1);
+    }
+  }
 }
