@@ -2,6 +2,9 @@
 
 #include "base/ensure.hpp"
 
+#include <algorithm>
+#include <span>
+
 namespace tandemq {
 
 MessageRow::MessageRow(const std::vector<MessageRef>& unpacked) : alive(unpacked.size()) {
@@ -15,16 +18,15 @@ MessageRow::MessageRow(const std::vector<MessageRef>& unpacked) : alive(unpacked
 
 MessageRow::MessageRow(const std::vector<PackedMessage>& packed)
     : alive(packed.size()), digests_(packed.size()) {
-  std::vector<decltype(messages_)::Entry> entries(packed.size() + 1);
-  for (std::size_t i = 0; const PackedMessage& one : packed) {
-    entries[i] = {number(one.id), static_cast<std::uint64_t>(one.expires_at.ms), one.size,
-                  one.references + std::uint64_t{1}};
-    digests_[i++] = one.digest;
-  }
+  std::ranges::transform(packed, digests_.begin(), &PackedMessage::digest);
   // A temporary entry gives kPacked a byte, so that its first change does not re-encode the row.
-  entries.back() = entries.front();
-  entries.back()[kPacked] = 0;
-  messages_.assign(entries);
+  messages_.assign(packed.size() + 1, [all = std::span(packed)](std::size_t i) {
+    const bool is_temporary = i == all.size();
+    const PackedMessage& one = all[is_temporary ? 0 : i];
+    return decltype(messages_)::Entry{number(one.id), static_cast<std::uint64_t>(one.expires_at.ms),
+                                      one.size,
+                                      is_temporary ? 0 : one.references + std::uint64_t{1}};
+  });
   messages_.erase(packed.size());
 }
 
@@ -73,13 +75,6 @@ bool MessageTable::holds(MessageId id) const {
 bool MessageTable::seek(MessageId id) {
   sought_row_ = find_packed(id).first;
   return sought_row_ != nullptr || find_unpacked(id) != nullptr;
-}
-
-std::optional<std::pair<std::size_t, MessageSummary>> MessageTable::find_sought(
-    MessageId id) const {
-  const auto [row, i] = find_packed_in(sought_row_, id);
-  if (row == nullptr) return std::nullopt;
-  return std::pair(i, row->summary(i));
 }
 
 MessageSummary MessageTable::summary(MessageId id) const {
@@ -150,7 +145,7 @@ MessageSummary MessageTable::add_packed_reference(MessageId id) {
   }
   const auto [row, i] = sought.first != nullptr ? sought : existing_packed(id);
   const MessageSummary message = row->summary(i);
-  row->messages_.increment(i, MessageRow::kPacked);
+  row->add_packed_reference(i);
   return message;
 }
 

@@ -14,7 +14,6 @@
 #include <cstddef>
 #include <functional>
 #include <map>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -43,6 +42,16 @@ class MessageRow {
   }
   // Returns the index of the message, or size() if the row does not have it.
   [[nodiscard]] std::size_t index_of(MessageId message) const;
+  // For a loop over many messages. `packed` is 0 for a message that is not packed.
+  struct Columns {
+    PackedColumn ids, expiries, sizes, packed;
+  };
+  [[nodiscard]] Columns columns() const {
+    return {messages_.view(kId), messages_.view(kExpiry), messages_.view(kSize),
+            messages_.view(kPacked)};
+  }
+  // Counts a new packed delivery of message `i`, which must be packed.
+  void add_packed_reference(std::size_t i) { messages_.increment(i, kPacked); }
 
   std::size_t alive = 0;  // The number of its messages that have not been removed.
 
@@ -72,9 +81,8 @@ class MessageTable {
   // Returns holds(id), and remembers the row of a packed message. The next search within that row
   // is then quick.
   [[nodiscard]] bool seek(MessageId id);
-  // Returns the index and the summary of a message that is packed in the row of the last seek().
-  [[nodiscard]] std::optional<std::pair<std::size_t, MessageSummary>> find_sought(
-      MessageId id) const;
+  // Returns the row that the last seek() has remembered, or null.
+  [[nodiscard]] MessageRow* sought_row() { return sought_row_; }
   [[nodiscard]] std::size_t size() const { return unpacked_.size() + packed_count_; }
   [[nodiscard]] std::size_t packed_count() const { return packed_count_; }
   // Return the summary and the digest of a message, which must be in the table.
@@ -99,10 +107,6 @@ class MessageTable {
   // Counts a new packed delivery of a message that the table holds, and returns the message's
   // summary. Neither packs nor unpacks the message.
   MessageSummary add_packed_reference(MessageId id);
-  // Does the same for the message at an index from find_sought().
-  void add_sought_reference(std::size_t i) {
-    sought_row_->messages_.increment(i, MessageRow::kPacked);
-  }
   // Turns the reference of a packed delivery into that of a DeliveryEntry. Unpacks the message if
   // necessary, and returns it.
   StoredMessage& unpack_reference(MessageId id);

@@ -15,6 +15,20 @@
 
 namespace tandemq {
 
+// Reads one column of a PackedNumbers. It is valid until the array changes.
+struct PackedColumn {
+  const std::uint8_t* first = nullptr;
+  std::size_t stride = 0;
+  std::uint64_t base = 0;
+  std::uint64_t distance_max = 0;
+
+  [[nodiscard]] std::uint64_t operator[](std::size_t i) const {
+    std::uint64_t word = 0;
+    std::memcpy(&word, first + i * stride, sizeof word);
+    return base + (word & distance_max);
+  }
+};
+
 template <std::size_t kColumns>
 class PackedNumbers {
  public:
@@ -24,7 +38,11 @@ class PackedNumbers {
   [[nodiscard]] std::size_t encoded_bytes() const { return size_ * stride(); }
 
   [[nodiscard]] std::uint64_t get(std::size_t i, std::size_t column) const {
-    return bases_[column] + (word(i, column) & distance_max(column));
+    return view(column)[i];
+  }
+  // The array must not be empty.
+  [[nodiscard]] PackedColumn view(std::size_t column) const {
+    return {bytes_.data() + offsets_[column], stride(), bases_[column], distance_max(column)};
   }
 
   [[nodiscard]] std::vector<Entry> entries() const {
@@ -53,11 +71,17 @@ class PackedNumbers {
   }
 
   void assign(const std::vector<Entry>& all) {
+    assign(all.size(), [&all](std::size_t i) { return all[i]; });
+  }
+  // Stores `count` entries. Calls `entry_at` several times with each index.
+  template <class EntryAt>
+  void assign(std::size_t count, EntryAt entry_at) {
     *this = PackedNumbers();
-    if (all.empty()) return;
-    Entry least = all.front();
-    Entry most = all.front();
-    for (const Entry& entry : all) {
+    if (count == 0) return;
+    Entry least = entry_at(0);
+    Entry most = least;
+    for (std::size_t i = 1; i < count; ++i) {
+      const Entry entry = entry_at(i);
       for_each_column([&](std::size_t column) {
         least[column] = std::min(least[column], entry[column]);
         most[column] = std::max(most[column], entry[column]);
@@ -67,7 +91,7 @@ class PackedNumbers {
     for (std::size_t column = 0; column < kColumns; ++column)
       offsets_[column + 1] =
           static_cast<std::uint8_t>(offsets_[column] + width_of(most[column] - bases_[column]));
-    encode(all);
+    encode(count, entry_at);
   }
 
   void set(std::size_t i, std::size_t column, std::uint64_t value) {
@@ -94,7 +118,7 @@ class PackedNumbers {
     bool all_fit = true;
     for (const Entry& entry : more)
       for_each_column([&](std::size_t column) { all_fit &= fits(column, entry[column]); });
-    if (all_fit) return encode(more);
+    if (all_fit) return encode(more.size(), [more](std::size_t i) { return more[i]; });
     std::vector<Entry> all = entries();
     all.insert(all.end(), more.begin(), more.end());
     assign(all);
@@ -139,18 +163,19 @@ class PackedNumbers {
     return bytes;
   }
   // Appends entries that fit. Each number overwrites the unused bytes of the word before it.
-  void encode(std::span<const Entry> more) {
+  template <class EntryAt>
+  void encode(std::size_t count, EntryAt entry_at) {
     const std::size_t begin = encoded_bytes();
-    size_ += static_cast<std::uint32_t>(more.size());
+    size_ += static_cast<std::uint32_t>(count);
     bytes_.resize(encoded_bytes() + kWordSize);
     std::uint8_t* out = bytes_.data() + begin;
     const auto offsets = offsets_;  // A copy, because a write through `out` might alias a member.
-    for (const Entry& entry : more) {
+    for (std::size_t i = 0; i < count; ++i, out += offsets.back()) {
+      const Entry entry = entry_at(i);
       for_each_column([&](std::size_t column) {
         const std::uint64_t distance = entry[column] - bases_[column];
         std::memcpy(out + offsets[column], &distance, kWordSize);
       });
-      out += offsets.back();
     }
   }
 

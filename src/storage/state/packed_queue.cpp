@@ -116,25 +116,31 @@ MessageSummary PackedQueue::push_back(DeliveryEntry&& entry, MessageId message,
 
 [[gnu::flatten]] PackedQueue::Run PackedQueue::append_run(std::span<const RowDelivery> rows) {
   constexpr std::size_t kRunMax = 64;
+  MessageRow* const row = messages_->sought_row();
+  if (row == nullptr || rows.empty()) return {};
   Chunk& chunk = chunks_.back();
   std::array<decltype(chunk.deliveries)::Entry, kRunMax> entries;
   std::array<std::size_t, kRunMax> places;
   Run run;
+  const MessageRow::Columns columns = row->columns();
+  std::size_t place = row->size();
   std::uint64_t last = last_sequence();
   for (const auto& [message, entry] : rows.first(std::min(rows.size(), kRunMax))) {
     if (entry.phase != DeliveryPhase::queued || entry.subscription_ids || entry.sequence <= last ||
         entry.sequence - chunk.first_sequence >= kChunkSequences)
       break;
-    const auto found = messages_->find_sought(message);
-    if (!found) break;
+    if (++place >= row->size() || columns.ids[place] != number(message))
+      place = row->index_of(message);
+    if (place == row->size() || columns.packed[place] == 0) break;
     last = entry.sequence;
-    places[run.count] = found->first;
+    places[run.count] = place;
     entries[run.count++] = {entry.sequence, number(message), entry.share, flags_of(entry), 0};
-    run.bytes += found->second.size;
-    run.expires_at = std::min(run.expires_at, found->second.expires_at);
+    run.bytes += columns.sizes[place];
+    run.expires_at =
+        std::min(run.expires_at, Instant{static_cast<std::int64_t>(columns.expiries[place])});
   }
   if (run.count == 0) return run;
-  for (std::size_t i = 0; i < run.count; ++i) messages_->add_sought_reference(places[i]);
+  for (std::size_t i = 0; i < run.count; ++i) row->add_packed_reference(places[i]);
   chunk.deliveries.append(std::span(entries).first(run.count));
   counts_.back() += run.count;
   size_ += run.count;

@@ -38,7 +38,7 @@ class PackedQueue {
   MessageSummary push_back(DeliveryEntry&& entry, MessageId message, MessageTable& messages);
   // Appends the first of `rows` as push_back() would, but several times as fast. Stops at a
   // delivery that is in flight, out of order or in the next chunk, has Subscription Identifiers, or
-  // whose message MessageTable::find_sought() does not find. The queue must not be empty.
+  // whose message is not packed in MessageTable::sought_row(). The queue must not be empty.
   Run append_run(std::span<const RowDelivery> rows);
   // Removes and returns delivery `i`. The result takes over its reference to the message.
   DeliveryEntry take(std::size_t i);

@@ -13,6 +13,11 @@ namespace {
 // The Message itself, its reference count, and what malloc rounds up, measured with jemalloc.
 constexpr std::uint64_t kAroundBody = 256;
 
+// The fields after the message id in most deliveries: no share, no packet id, QoS 1, queued, and
+// no retain flag.
+constexpr ByteView kUsualFields{"\0\0\1\0\0", 5};
+static_assert(static_cast<int>(DeliveryPhase::queued) == 0);
+
 std::size_t varint_size(std::uint64_t value) {
   return static_cast<std::size_t>(64 - std::countl_zero(value | 1U) + 6) / 7;
 }
@@ -22,6 +27,11 @@ void read_delivery(std::uint64_t sequence, Reader& fields, RowDelivery& row) {
   row.delivery.has_row = true;
   row.delivery.sequence = sequence;
   row.message = static_cast<MessageId>(fields.varint());
+  if (Reader(fields).remaining() == kUsualFields && row.message != MessageId::none) {
+    row.delivery.qos = mqtt::QoS::at_least_once;
+    fields.remaining();
+    return;
+  }
   row.delivery.share = fields.varint();
   row.delivery.packet_id = read_u16(fields);
   row.delivery.qos = read_qos(fields, fields.u8());
