@@ -95,14 +95,18 @@ void check_will(Step& step, const Due& due) {
   publish_will(step, due.name.text());
 }
 
-bool is_subject_gone(const BrokerContext& context, const Due& due) {
+bool is_obsolete(const BrokerContext& context, const Due& due) {
+  const auto connection = [&] {
+    return context.clients.connections.find(static_cast<ConnectionId>(due.subject));
+  };
   switch (due.kind) {
-    case Due::Kind::connect_timeout:
+    case Due::Kind::connect_timeout:  // An accepted client never waits for its login again.
+      return connection() == nullptr || connection()->phase == ConnectionPhase::ready;
     case Due::Kind::keep_alive:
     case Due::Kind::login:
     case Due::Kind::blocked:
     case Due::Kind::refusal:
-      return context.clients.connections.find(static_cast<ConnectionId>(due.subject)) == nullptr;
+      return connection() == nullptr;
     case Due::Kind::session:
       return context.state.session(static_cast<SessionId>(due.subject)) == nullptr;
     case Due::Kind::will:
@@ -121,7 +125,7 @@ void sweep_timers(BrokerContext& context) {
     auto& watched = context.deadlines.watched;
     const auto found = watched.find(due);
     if (found != watched.end() && found->second != at) return true;  // Another one has replaced it.
-    if (!is_subject_gone(context, due)) return false;
+    if (!is_obsolete(context, due)) return false;
     if (found != watched.end()) watched.erase(found);
     return true;
   });

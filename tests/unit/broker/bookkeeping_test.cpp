@@ -131,6 +131,19 @@ TEST_CASE("long retained topics with the same excerpt are one branch, and hide n
   CHECK(branches[1].topic == "b");
 }
 
+TEST_CASE("the connect timeouts of accepted clients do not pile up, and the others still fire") {
+  Fixture fixture;
+  std::vector<Client*> silent;
+  for (int i = 0; i < 1'000; ++i) {
+    fixture.join(v5(std::to_string(i)));
+    if (i % 100 == 0) silent.push_back(&fixture.open());
+  }
+  CHECK(fixture.context().deadlines.timers.size() < 100);
+  fixture.advance(10s);
+  for (Client* const client : silent) CHECK(client->closed());
+  CHECK(fixture.context().clients.connections.size() == 1'000);
+}
+
 TEST_CASE("timers of deleted messages, wills and connections do not pile up") {
   constexpr std::uint32_t kYearS = 31'536'000;
   using mqtt::PropertyId;
