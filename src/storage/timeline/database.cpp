@@ -16,6 +16,8 @@ namespace {
 constexpr const char* kFileName = "/timeline.db";
 constexpr std::uint64_t kFileFormat = 1;
 constexpr std::uint64_t kPageBytes = 1'024;  // Each commit writes at least four pages.
+// Linux caches the file too. SQLite's default is 2 MB, which a fleet's logins would fill.
+constexpr int kCachedPages = 256;
 
 // The parts of Limits::bytes, in per cent. The rest is for one transaction, in the WAL and the
 // file.
@@ -111,6 +113,7 @@ class Database::File {
     if (sql_.run("PRAGMA user_version") == 0) create();
     if (sql_.run("PRAGMA user_version") != kFileFormat) report_damage("Its format is unknown.");
     sql_.run("PRAGMA synchronous = NORMAL");
+    sql_.run(fmt::format("PRAGMA cache_size = {}", kCachedPages));
     load();
   }
 
