@@ -73,6 +73,23 @@ std::uint32_t client_family(std::string_view client_id, std::string_view host,
   return 0;
 }
 
+std::string Roster::Member::encode() const {
+  std::string bytes;
+  Writer writer(bytes);
+  writer.varint(static_cast<std::uint64_t>(missing_since.ms));
+  writer.varint(family);
+  writer.varint(roll);
+  writer.u8(stands_in ? 1 : 0);
+  return bytes;
+}
+
+Roster::Member Roster::Member::decode(ByteView bytes) {
+  Reader reader(bytes);
+  return {Instant{static_cast<std::int64_t>(reader.varint())},
+          static_cast<std::uint32_t>(reader.varint()), static_cast<std::uint32_t>(reader.varint()),
+          reader.u8() != 0};
+}
+
 void Roster::note_accepted(Instant now) {
   count_.first_accepted_at = std::min(count_.first_accepted_at, now);
 }
@@ -80,25 +97,23 @@ void Roster::note_accepted(Instant now) {
 void Roster::enter(std::string_view client_id, std::uint32_t family, Instant now) {
   const std::string id = excerpt(client_id);
   const std::size_t absent = count_.awaited + count_.missing;
-  const bool stands_in = family != 0 && absent > 0 && !members_.contains(id);
+  const bool stands_in = family != 0 && absent > 0 && !members_.find(id);
   put(id, {{}, family, roll_, stands_in});
   if (stands_in) ++stand_ins_[family];
   if (stands_in || count_.awaited + count_.missing < absent) count_.last_return_at = now;
 }
 
 void Roster::leave(std::string_view client_id, bool has_said_goodbye, Instant now) {
-  const auto member = members_.find(excerpt(client_id));
-  if (member == members_.end()) return;
-  if (!has_said_goodbye && now >= hold_from_)
-    return put(member->first, {{}, member->second.family});
-  erase(member);
+  const std::string id = excerpt(client_id);
+  if (has_said_goodbye || now < hold_from_) {
+    erase(id);
+  } else if (const auto member = members_.find(id)) {
+    put(id, {{}, Member::decode(*member).family});
+  }
 }
 
 bool Roster::forget(std::string_view client_id) {
-  const auto member = members_.find(excerpt(client_id));
-  if (member == members_.end()) return false;
-  erase(member);
-  return true;
+  return erase(excerpt(client_id));
 }
 
 void Roster::call_roll(bool has_lost_connections) {
@@ -112,15 +127,13 @@ void Roster::call_roll(bool has_lost_connections) {
 std::vector<std::string> Roster::sweep(bool gives_up, Instant now) {
   std::vector<std::string> given_up;
   if (count_.awaited + count_.missing == 0) return given_up;
-  auto next = members_.lower_bound(swept_to_);
-  for (std::size_t visited = 0; visited < kPage && next != members_.end(); ++visited) {
-    const auto one = next++;
-    const auto& [id, member] = *one;
+  for (const auto& [id, encoded] : next_page(swept_to_)) {
+    const Member member = Member::decode(encoded);
     if (member.roll == roll_) continue;
     const bool is_missing = member.missing_since.ms != 0;
     const Milliseconds kept_for = member.family == 0 ? kMissingFor : kGeneratedMissingFor;
     if (take_stand_in(member.family) || (is_missing && now >= member.missing_since + kept_for)) {
-      erase(one);
+      erase(id);
       continue;
     }
     if (!is_missing && !gives_up) continue;
@@ -130,9 +143,8 @@ std::vector<std::string> Roster::sweep(bool gives_up, Instant now) {
     }
     if (examples_.size() < kRosterExamples && std::ranges::count(examples_, id) == 0)
       examples_.push_back(id);
-    if (count_.missing > kMissingMax) erase(one);
+    if (count_.missing > kMissingMax) erase(id);
   }
-  swept_to_ = next == members_.end() ? "" : next->first;
   return given_up;
 }
 
@@ -142,28 +154,37 @@ void Roster::clear(bool is_known) {
 }
 
 void Roster::put(const std::string& id, const Member& member) {
-  const auto [found, is_new] = members_.try_emplace(id);
-  if (!is_new) uncount(*found);
-  found->second = member;
+  if (const auto earlier = members_.put(id, member.encode())) uncount(id, Member::decode(*earlier));
   if (member.roll != roll_) ++(member.missing_since.ms != 0 ? count_.missing : count_.awaited);
   publish(roster_change(RosterChange::put, id, member.family, member.missing_since));
 }
 
-void Roster::erase(Members::iterator member) {
-  uncount(*member);
-  publish(roster_change(RosterChange::erase, member->first));
-  members_.erase(member);
+bool Roster::erase(const std::string& id) {
+  const auto member = members_.erase(id);
+  if (!member) return false;
+  uncount(id, Member::decode(*member));
+  publish(roster_change(RosterChange::erase, id));
+  return true;
 }
 
-void Roster::uncount(const Members::value_type& member) {
-  if (member.second.missing_since.ms != 0) {
+void Roster::uncount(const std::string& id, const Member& member) {
+  if (member.missing_since.ms != 0) {
     --count_.missing;
-    std::erase(examples_, member.first);
-  } else if (member.second.roll != roll_) {
+    std::erase(examples_, id);
+  } else if (member.roll != roll_) {
     --count_.awaited;
-  } else if (member.second.stands_in) {
-    take_stand_in(member.second.family);
+  } else if (member.stands_in) {
+    take_stand_in(member.family);
   }
+}
+
+std::vector<PackedMap::Entry> Roster::next_page(std::optional<std::string>& from) const {
+  auto page = members_.page(std::exchange(from, std::nullopt).value_or(""), kPage + 1);
+  if (page.size() > kPage) {
+    from = std::move(page.back().first);
+    page.pop_back();
+  }
+  return page;
 }
 
 bool Roster::take_stand_in(std::uint32_t family) {
@@ -192,11 +213,10 @@ std::string Roster::take_changes(Copy copy) {
     due = {false, "", roster_change(is_known_ ? RosterChange::clear : RosterChange::clear_unknown)};
   std::string bytes = std::exchange(due.changes, {});
   if (!due.next) return bytes;
-  auto next = members_.lower_bound(*due.next);
-  for (std::size_t visited = 0; visited < kPage && next != members_.end(); ++visited, ++next)
-    bytes += roster_change(RosterChange::put, next->first, next->second.family,
-                           next->second.missing_since);
-  due.next = next == members_.end() ? std::nullopt : std::optional(next->first);
+  for (const auto& [id, encoded] : next_page(due.next)) {
+    const Member member = Member::decode(encoded);
+    bytes += roster_change(RosterChange::put, id, member.family, member.missing_since);
+  }
   return bytes;
 }
 

@@ -4,10 +4,11 @@
 // they return or are forgotten.
 //
 // A client with a generated id and no session returns under another id. So a new client of the same
-// *family* (host, user and prefix of the id) stands in for an absent one. A client takes about 80
-// bytes. Pure; owned by OutageWatch; core thread. All times are log time.
+// *family* (host, user and prefix of the id) stands in for an absent one. A client usually takes 30
+// bytes more than its id. Pure; owned by OutageWatch; core thread. All times are log time.
 #pragma once
 
+#include "base/packed_map.hpp"
 #include "base/time.hpp"
 #include "base/wire.hpp"
 
@@ -92,11 +93,12 @@ class Roster {
   struct Member {
     Instant missing_since{};  // Zero unless the client is missing.
     std::uint32_t family = 0;
-    std::uint32_t roll : 31 = 0;  // The client is connected if this equals roll_.
-    bool stands_in : 1 = false;   // Whether the client was added to stand_ins_ in that roll call.
+    std::uint32_t roll = 0;  // The client is connected if this equals roll_.
+    bool stands_in = false;  // Whether the client was added to stand_ins_ in that roll call.
+
+    [[nodiscard]] std::string encode() const;
+    static Member decode(ByteView bytes);
   };
-  static_assert(sizeof(Member) <= 16, "an idle connection stays within its budget");
-  using Members = std::map<std::string, Member, std::less<>>;
   struct Backlog {
     bool restarts = true;
     std::optional<std::string> next{};  // The first id of the next page, if one is due.
@@ -107,18 +109,21 @@ class Roster {
     return backlogs_[static_cast<std::size_t>(copy)];
   }
   void put(const std::string& id, const Member& member);
-  void erase(Members::iterator member);
-  void uncount(const Members::value_type& member);
+  bool erase(const std::string& id);  // Returns whether the client was listed.
+  void uncount(const std::string& id, const Member& member);
+  // Returns the page of members_ that begins at `from`. Sets `from` to the first id of the next
+  // page, or to nothing after the last.
+  std::vector<PackedMap::Entry> next_page(std::optional<std::string>& from) const;
   bool take_stand_in(std::uint32_t family);
   void publish(const std::string& change);
 
-  Members members_;
+  PackedMap members_;                               // The encoded Member of each id.
   std::map<std::uint32_t, std::size_t> stand_ins_;  // The unused ones, by family.
-  std::uint32_t roll_ : 31 = 1;
+  std::uint32_t roll_ = 1;
   Count count_;
   Instant served_at_;
   Instant hold_from_ = Instant::never();
-  std::string swept_to_;
+  std::optional<std::string> swept_to_;
   std::vector<std::string> examples_;
   Farewell farewell_ = Farewell::none;
   bool is_known_ = false;
