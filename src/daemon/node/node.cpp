@@ -731,17 +731,10 @@ void Node::poll_timeline() {
 }
 
 void Node::drain_recorder() {
-  const auto drain = [this](timeline::Recorder& recorder) {
-    if (recorder.empty()) return;
-    std::deque<timeline::Entry> entries = recorder.take();
-    for (timeline::Entry& entry : entries) {
-      entry.at.ms = wall_ms(entry.at.ms);
-      if (entry.last != Instant{}) entry.last.ms = wall_ms(entry.last.ms);
-    }
-    timeline_.add_all(std::move(entries));
-  };
-  if (primary_) drain(primary_->broker().context().telemetry.notes.recorder);
-  drain(data_.notes.recorder);
+  const Milliseconds wall_ahead{wall_ms(0)};
+  if (primary_)
+    timeline_.add_all(primary_->broker().context().telemetry.notes.recorder, wall_ahead);
+  timeline_.add_all(data_.notes.recorder, wall_ahead);
   for (const Alert& alert : alerts_.take_queued()) {
     const Json fields = to_json(alert);
     timeline_.add({.at = clock_.wall(),

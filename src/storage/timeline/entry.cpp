@@ -16,6 +16,7 @@ static_assert(kKindNames.size() == static_cast<std::size_t>(Kind::count));
 
 constexpr std::array kEncodedStrings = {&Entry::node, &Entry::subject, &Entry::topic,
                                         &Entry::code, &Entry::text,    &Entry::data};
+constexpr std::size_t kUsualEntryBytes = 150;  // Encoded; enough for the events of most clients.
 constexpr Instant kEndOfYear9999{253'402'300'799'999};
 
 }  // namespace
@@ -59,6 +60,7 @@ Instant read_time(Reader& reader) {
 
 std::string encode_entry(const Entry& entry) {
   std::string bytes;
+  bytes.reserve(kUsualEntryBytes);
   Writer writer(bytes);
   writer.u8(static_cast<std::uint8_t>(entry.kind));
   write_time(writer, entry.at);

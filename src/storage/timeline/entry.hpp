@@ -65,7 +65,8 @@ void shorten(Entry& entry);
 // Returns the time of the entry's last event.
 Instant end_of(const Entry& entry);
 
-// Encodes an entry for the disk and the peer. Later versions may append fields.
+// Encodes an entry for the disk and the peer. The first byte is the kind. Later versions may append
+// fields.
 std::string encode_entry(const Entry& entry);
 // Returns nothing if the bytes are malformed, or if this version does not know the kind.
 std::optional<Entry> decode_entry(ByteView bytes);

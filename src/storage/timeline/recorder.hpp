@@ -9,11 +9,12 @@
 #pragma once
 
 #include "storage/timeline/entry.hpp"
+#include "storage/timeline/entry_queue.hpp"
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <functional>
 #include <unordered_map>
 
 namespace tandemq::timeline {
@@ -24,18 +25,21 @@ class Recorder {
 
   // Records the entry, whose times are log time, and cuts its long texts with shorten().
   void add(Entry entry);
-  // Returns and forgets all entries, in the order of their first events.
-  std::deque<Entry> take();
+  // Moves each entry to the queue for its kind, in the order of their first events, and adds
+  // `shift` to its times.
+  void move_to(const std::function<EntryQueue&(Kind)>& queue_for, Milliseconds shift);
   [[nodiscard]] bool empty() const { return entries_.empty(); }
 
  private:
   bool reserve_own_entry(Kind kind, std::uint64_t subject_key);
   bool add_to_sum(std::uint64_t key, const Entry& entry);
   void begin_sum(std::uint64_t key, Entry&& entry);
-  void keep(Entry&& entry);
+  void keep(const Entry& entry);
+  std::size_t& bytes_of(Kind kind) { return bytes_[static_cast<std::size_t>(kind)]; }
 
-  // A vector would hold up to three times kKindBytesMax while it grows.
-  std::deque<Entry> entries_;
+  EntryQueue entries_;
+  // The sums that are updated in place, by index. Each replaces its entry in entries_.
+  std::unordered_map<std::size_t, Entry> decoded_sums_;
   // The keys of both maps are hashes of the fields that the entries have in common.
   std::unordered_map<std::uint64_t, std::size_t> sums_;         // Indexes into entries_.
   std::unordered_map<std::uint64_t, std::size_t> own_entries_;  // Counts by kind and client.

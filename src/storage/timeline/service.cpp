@@ -4,6 +4,8 @@
 #include "base/os/thread_name.hpp"
 #include "base/text.hpp"
 #include "storage/timeline/database.hpp"
+#include "storage/timeline/entry_queue.hpp"
+#include "storage/timeline/recorder.hpp"
 #include "storage/timeline/samples.hpp"
 
 #include <algorithm>
@@ -55,11 +57,6 @@ void sort_and_limit(Page& page, const Query& query) {
   page.has_more = true;
 }
 
-std::size_t backlog_bytes(const Entry& entry) {
-  return sizeof entry + entry.node.size() + entry.subject.size() + entry.topic.size() +
-         entry.code.size() + entry.text.size() + entry.data.size();
-}
-
 }  // namespace
 
 // Backlog: entries that wait for the disk. It is bounded, and discards the oldest ones, so that it
@@ -69,16 +66,18 @@ class Backlog {
  public:
   static constexpr std::size_t kSliceMax = 256;  // Entries.
 
-  explicit Backlog(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+  // `node` is the name for the entries that have none.
+  Backlog(std::size_t bytes_max, const std::string& node) : bytes_max_(bytes_max), node_(node) {}
 
-  // Adds an entry, and returns the number of events that were discarded to make room for it.
-  std::uint64_t add(Entry&& entry) {
-    bytes_ += backlog_bytes(entry);
-    entries_.push_back(std::move(entry));
+  EntryQueue& entries() { return entries_; }  // For appending. Call trim() afterwards.
+
+  // Discards the oldest entries until the rest fit, and returns the number of their events.
+  std::uint64_t trim() {
     std::uint64_t discarded = 0;
-    while (bytes_ > bytes_max_) {
-      discarded += entries_.front().count;
-      complete_since_ = std::max(complete_since_, end_of(entries_.front()) + 1ms);
+    while (entries_.decoded_bytes() > bytes_max_) {  // A query may copy them all.
+      const Entry oldest = entries_[0];
+      discarded += oldest.count;
+      complete_since_ = std::max(complete_since_, end_of(oldest) + 1ms);
       remove_before(first_ + 1);
     }
     return discarded;
@@ -89,14 +88,13 @@ class Backlog {
     std::vector<Entry> copies;
     for (next = std::max(next, first_); next < next_number() && copies.size() < kSliceMax; ++next)
       copies.push_back(entries_[next - first_]);
+    for (Entry& copy : copies)
+      if (copy.node.empty()) copy.node = node_;
     return copies;
   }
 
   void remove_before(std::uint64_t number) {
-    for (; first_ < number; ++first_) {
-      bytes_ -= backlog_bytes(entries_.front());
-      entries_.pop_front();
-    }
+    for (; first_ < number; ++first_) entries_.pop_front();
   }
 
   [[nodiscard]] bool empty() const { return entries_.empty(); }
@@ -106,9 +104,9 @@ class Backlog {
 
  private:
   std::size_t bytes_max_;
-  std::size_t bytes_ = 0;
+  const std::string& node_;
   std::uint64_t first_ = 0;
-  std::deque<Entry> entries_;
+  EntryQueue entries_;
   Instant complete_since_;
 };
 
@@ -126,9 +124,15 @@ struct Service::Shared {
     std::string samples;
   };
 
-  void queue(Entry&& entry) {
-    Backlog& backlog = is_about_client(entry.kind) ? routine : rare;
-    const std::uint64_t count = backlog.add(std::move(entry));
+  EntryQueue& queue_for(Kind kind) { return (is_about_client(kind) ? routine : rare).entries(); }
+
+  void queue(const Entry& entry) {
+    queue_for(entry.kind).push_back(entry);
+    trim();
+  }
+
+  void trim() {
+    const std::uint64_t count = rare.trim() + routine.trim();
     if (count == 0) return;
     discarded += count;
     discarded_until = steady_now() + kLossReportedFor;
@@ -178,8 +182,8 @@ struct Service::Shared {
   std::condition_variable has_result;
   std::string node;
   Limits limits;
-  Backlog rare{kRareBytesMax};
-  Backlog routine{kRoutineBytesMax};  // The events of clients.
+  Backlog rare{kRareBytesMax, node};
+  Backlog routine{kRoutineBytesMax, node};  // The events of clients.
   Entry own_samples;
   Entry peer_samples;
   std::deque<std::shared_ptr<Request>> requests;
@@ -371,15 +375,18 @@ void Service::set_limits(Limits limits) {
 
 void Service::add(Entry entry) {
   shorten(entry);
-  add_all({std::move(entry)});
+  const std::lock_guard lock(shared_->mutex);
+  entry.node = shared_->node;
+  shared_->queue(entry);
+  shared_->has_work.notify_one();
 }
 
-void Service::add_all(std::deque<Entry> entries) {
+void Service::add_all(Recorder& recorder, Milliseconds wall_ahead) {
+  if (recorder.empty()) return;
   const std::lock_guard lock(shared_->mutex);
-  for (; !entries.empty(); entries.pop_front()) {  // The backlog reuses the freed memory.
-    entries.front().node = shared_->node;
-    shared_->queue(std::move(entries.front()));
-  }
+  recorder.move_to([this](Kind kind) -> EntryQueue& { return shared_->queue_for(kind); },
+                   wall_ahead);
+  shared_->trim();
   shared_->has_work.notify_one();
 }
 

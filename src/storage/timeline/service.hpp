@@ -13,7 +13,6 @@
 #include "storage/timeline/entry.hpp"
 #include "storage/timeline/retention.hpp"
 
-#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -21,6 +20,7 @@
 
 namespace tandemq::timeline {
 
+class Recorder;
 struct Sample;
 
 class Service {
@@ -31,10 +31,11 @@ class Service {
 
   void set_limits(Limits limits);  // They apply from the next write.
 
-  // These queue entries whose times are wall time, and fill in Entry::node. The events of clients
-  // are stored and shared within a second, and the other kinds at once.
+  // Queues an entry whose times are wall time, and fills in Entry::node. The events of clients are
+  // stored and shared within a second, and the other kinds at once.
   void add(Entry entry);
-  void add_all(std::deque<Entry> entries);
+  // Takes and adds the recorder's entries. `wall_ahead` is the wall time minus the log time.
+  void add_all(Recorder& recorder, Milliseconds wall_ahead);
   // Shares a sample at once, and stores it within 30 seconds.
   void add_sample(const Sample& sample);
 

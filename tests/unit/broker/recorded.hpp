@@ -3,6 +3,7 @@
 
 #include "storage/timeline/recorder.hpp"
 #include "tests/unit/broker/fixture.hpp"
+#include "tests/unit/storage/timeline/take_entries.hpp"
 
 #include <vector>
 
@@ -13,7 +14,7 @@ template <class... Kinds>
 std::vector<timeline::Entry> recorded(Fixture& fixture, Kinds... kinds) {
   timeline::Recorder copy = fixture.context().telemetry.notes.recorder;
   std::vector<timeline::Entry> entries;
-  for (const timeline::Entry& entry : copy.take())
+  for (const timeline::Entry& entry : take_entries(copy))
     if (((entry.kind == kinds) || ...)) entries.push_back(entry);
   return entries;
 }

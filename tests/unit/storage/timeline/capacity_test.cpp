@@ -4,6 +4,7 @@
 #include "storage/timeline/database.hpp"
 #include "storage/timeline/recorder.hpp"
 #include "tests/unit/storage/timeline/scratch_directory.hpp"
+#include "tests/unit/storage/timeline/take_entries.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -32,8 +33,7 @@ struct Trial {
   // Writes like the Service, which stores the samples of 30 seconds as one entry.
   void pass(Milliseconds time) {
     now += time;
-    const std::deque<Entry> recorded = recorder.take();
-    std::vector<Entry> entries(recorded.begin(), recorded.end());
+    std::vector<Entry> entries = take_entries(recorder);
     if ((now - kStart) % 30s == 0ms)
       entries.push_back({.at = now, .kind = Kind::sample, .data = std::string(170, 's')});
     for (Entry& entry : entries) entry.node = "broker-a";

@@ -1,5 +1,6 @@
 #include "storage/timeline/service.hpp"
 
+#include "storage/timeline/recorder.hpp"
 #include "storage/timeline/samples.hpp"
 #include "tests/unit/storage/store/samples.hpp"
 
@@ -61,6 +62,22 @@ TEST_CASE("the timeline shows each entry at once, and stores all of them when it
     service.add_sample({event(Kind::sample, "").at, 10s, {}});
     CHECK(count_of(service, Kind::sample) == run + 1);
   }
+}
+
+TEST_CASE("the timeline shows a recorder's entries with wall times and the name of its node") {
+  const tests::TempDirectory directory;
+  Service service(directory.path(), "a");
+  const Instant wall = event(Kind::dropped, "").at;
+  Recorder recorder;
+  recorder.add({.at = wall + 1h, .kind = Kind::connected, .subject = "pump"});
+  for (const Milliseconds later : {1ms, 2ms})
+    recorder.add({.at = wall + 1h + later, .kind = Kind::dropped, .subject = "pump"});
+  service.add_all(recorder, -1h);
+  CHECK(recorder.empty());
+  const std::vector<Entry> entries = service.query({}).value().entries;
+  REQUIRE(entries.size() == 2);
+  CHECK(entries[0] == Entry{wall, Instant{}, Kind::connected, "a", "pump"});
+  CHECK(entries[1] == Entry{wall + 1ms, wall + 2ms, Kind::dropped, "a", "pump", "", "", "", 2});
 }
 
 TEST_CASE("two timelines converge over a link that broke, and refill an empty one") {
