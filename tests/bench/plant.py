@@ -220,7 +220,7 @@ ROWS = {
                         NODE, [RETAINED], CPU, "µs", 1.4)],
     "idle": [beside(MOSQUITTO, f"Memory per idle connection, with {IDLE_CONNECTIONS:,} connections",
                     Loads.traffic, NODE, [f"idle --connections {IDLE_CONNECTIONS}"],
-                    "rss_bytes_per_connection", "B", None)],
+                    "rss_bytes_per_connection", "B", 0.18)],
     "backlog": [beside(MOSQUITTO, "Memory per additional queued message", Loads.backlog, NODE, [],
                        "bytes_per_message", "B", 0.05)],
     "start": [Line(f"Startup with {LONG_QUEUE:,} queued messages", (Loads.start, NODE), "start_s",
