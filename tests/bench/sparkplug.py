@@ -27,6 +27,7 @@ from support import daemon, profile, wire  # noqa: E402
 from support.paths import DAEMON  # noqa: E402
 from support.sparkplug import (BD_SEQ, HOST, NAMESPACE, REBIRTH, VALUE, encode,  # noqa: E402
                                now_ms, state, topic)
+from support.wait import wait_until  # noqa: E402
 
 OTHER = "plant10"  # As long as NAMESPACE.
 SPARKPLUG_RATIO_MAX = 1.05
@@ -52,6 +53,18 @@ def connect_all(stack, broker, namespace, names):
         host.take(topic=topic("NBIRTH", name, namespace))
         nodes.append(node)
     return host, nodes
+
+
+def await_deferred_writes(broker, last_name):
+    """The daemon writes its timeline and its tables some seconds after the logins. Chance would
+    otherwise decide how much of that work is counted."""
+    def is_done():
+        store = broker.ask("store info")
+        return (store["tables_at"] == store["last_lsn"] and
+                any(row.get("kind") == "connected"
+                    for row in broker.ask_rows("events", client=last_name)))
+
+    wait_until(is_done, "the logins to reach the timeline and the tables", broker.text)
 
 
 def send_data(broker, host, nodes, topics, rate, messages):
@@ -93,6 +106,7 @@ def count(program, namespace, options):
         with contextlib.ExitStack() as stack:
             names = [f"node-{number:05}" for number in range(options.nodes)]
             host, nodes = connect_all(stack, broker, namespace, names)
+            await_deferred_writes(broker, names[-1])
             set_counting(broker, "on")
             rate = send_data(broker, host, nodes,
                              [topic("NDATA", name, namespace) for name in names],
@@ -111,7 +125,7 @@ def main():
     parser.add_argument("--nodes", type=int, default=2000)
     parser.add_argument("--rate", type=int, default=20_000, help="messages a second, in total")
     parser.add_argument("--seconds", type=float, default=5, help="of the measured load")
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--baseline", metavar="TANDEMQD",
                         help="an earlier daemon to compare with, on the other topics")
     options = parser.parse_args()
