@@ -282,6 +282,8 @@ Feed::Status Feed::status(Instant now) const {
     const Lsn oldest = std::max(acknowledged_as(config_.mode, status.standby) + 1, log_.first());
     if (oldest <= log_.end().lsn) status.lag_time = now - log_.appended_at(oldest);
   }
+  if (const Instant at = quorum_.admission_at(); !at.is_never() && at > now)
+    status.hold_down_left = at - now;
   if (status.phase == Phase::snapshot) {
     const SnapshotSender::Sent& sent = stream_.snapshot().progress();
     status.snapshot = sent.snapshot;

@@ -149,6 +149,8 @@ class Feed {
     // The age of the oldest record in memory that the standby has not acknowledged as the mode
     // requires.
     Milliseconds lag_time{};
+    // How much longer a standby that has caught up must wait for its admission; see CommitQuorum.
+    Milliseconds hold_down_left{};
     SnapshotBegin snapshot;  // Valid only in Phase::snapshot.
     std::uint64_t snapshot_rows = 0;
     Milliseconds snapshot_time{};  // The time since the snapshot began.

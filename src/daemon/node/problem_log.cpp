@@ -267,6 +267,10 @@ void ProblemLog::watch_standby(Problems& problems, const PairStatus& pair, Insta
     detail = fmt::format("it has been out of sync for {} ({})", format_duration(now - link_since_),
                          pair.replication.phase);
   }
+  const auto& leading = pair.replication.leading;
+  if (!detail.empty() && leading && leading->hold_down_left >= 1s)
+    detail += fmt::format("; it will be readmitted in {}, as the delay doubles with each dropout",
+                          format_duration(leading->hold_down_left));
   note_subjects(problems, ProblemKind::standby_behind, {{peer.node, detail}}, now);
 }
 

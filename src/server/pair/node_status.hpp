@@ -55,6 +55,7 @@ struct ReplicationStatus {
     std::string_view acknowledges;
     std::uint64_t lag_bytes = 0;
     Milliseconds lag_time{};
+    Milliseconds hold_down_left{};  // See Feed::Status.
   };
   std::string_view mode;
   std::optional<Leading> leading{};  // Empty unless this node is the primary.

@@ -27,7 +27,7 @@ void add(PairStatus& status, const LeadingView& view) {
   peer.in_sync = feed.commit == CommitPoint::Phase::paired;
   ReplicationStatus& replication = status.replication;
   replication.leading = {view.committed, kAcknowledges[static_cast<std::size_t>(feed.commit)],
-                         feed.lag_bytes, feed.lag_time};
+                         feed.lag_bytes, feed.lag_time, feed.hold_down_left};
   replication.phase = kPhases[static_cast<std::size_t>(feed.phase)];
   replication.lag_records = feed.lag_records;
   if (feed.phase == Feed::Phase::snapshot)

@@ -248,6 +248,23 @@ TEST_CASE("a standby that comes and goes is held down twice as long each time") 
   }
 }
 
+TEST_CASE("the status says how much longer a standby that has caught up is held down") {
+  FeedFixture fixture;
+  const auto left = [&] { return fixture.feed.status(fixture.now).hold_down_left; };
+  fixture.pair();
+  CHECK(left() == 0ms);
+  lose_and_go_alone(fixture);
+  CHECK(left() == 0ms);  // The delay begins only when the standby is back.
+  fixture.connect();
+  for (Milliseconds expected = 2s; expected > 0ms; expected -= 500ms) {
+    fixture.acknowledge();
+    CHECK(left() == expected);
+    fixture.pass(500ms);
+  }
+  CHECK(commit_phase(fixture) == Commit::admitting);
+  CHECK(left() == 0ms);
+}
+
 TEST_CASE("a hold-down begins anew when the standby falls behind") {
   FeedFixture fixture;
   fixture.pair();

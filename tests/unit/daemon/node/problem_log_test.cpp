@@ -245,6 +245,33 @@ TEST_CASE("a standby that does not get or stay in sync is one lasting problem") 
   CHECK(play("b", 10) == 0);
 }
 
+TEST_CASE("the problem of a standby that is held down names the rest of the delay") {
+  for (const bool flaps : {false, true}) {
+    CAPTURE(flaps);
+    Problems problems;
+    ProblemLog log(nullptr, nullptr);
+    Instant now{1'700'000'000'000};
+    PairStatus pair;
+    pair.peer.node = "b";
+    pair.replication.phase = "streaming";
+    // Returns the detail of the problem after one more second, or nothing if it is not open.
+    const auto detail = [&](bool connected, Milliseconds hold_down_left) {
+      pair.peer.connected = connected;
+      pair.replication.leading.emplace().hold_down_left = hold_down_left;
+      log.watch_standby(problems, pair, now += 1s);
+      static_cast<void>(problems.poll(now));
+      const auto open = problems.open(ProblemKind::standby_behind);
+      return open.empty() ? "" : open.front().detail;
+    };
+    CHECK(detail(true, 16s).empty());  // A short delay is not a problem.
+    for (int i = 0; i < 3'600; ++i) detail(!flaps || i % 2 == 1, 0s);
+    CHECK(detail(true, 299s)
+              .ends_with(
+                  "; it will be readmitted in 4 min 59 s, as the delay doubles with each dropout"));
+    CHECK(detail(true, 0s).ends_with(flaps ? " times" : " (streaming)"));
+  }
+}
+
 TEST_CASE("a standby's copy of a problem of the pair ends when no primary renews it") {
   Problems problems;
   PairStatus pair;

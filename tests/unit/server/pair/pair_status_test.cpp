@@ -48,6 +48,14 @@ TEST_CASE("a primary shows its standby, and how much that one lacks") {
   CHECK(status.replication.leading->acknowledges == "with its standby");
 }
 
+TEST_CASE("a primary shows how much longer it holds its standby down") {
+  LeadingView view;
+  view.feed.hold_down_left = 90s;
+  PairStatus status;
+  add(status, view);
+  CHECK(status.replication.leading->hold_down_left == 90s);
+}
+
 TEST_CASE("a primary without its standby shows where the log of that one ended") {
   LeadingView view;
   view.peer_end = 40;
