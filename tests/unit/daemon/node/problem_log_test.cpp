@@ -257,7 +257,7 @@ TEST_CASE("the problem of a standby that is held down names the rest of the dela
     // Returns the detail of the problem after one more second, or nothing if it is not open.
     const auto detail = [&](bool connected, Milliseconds hold_down_left) {
       pair.peer.connected = connected;
-      pair.replication.leading.emplace().hold_down_left = hold_down_left;
+      pair.replication.leading = {0, "alone", 0, 0ms, hold_down_left};
       log.watch_standby(problems, pair, now += 1s);
       static_cast<void>(problems.poll(now));
       const auto open = problems.open(ProblemKind::standby_behind);
