@@ -269,7 +269,7 @@ void ProblemLog::watch_standby(Problems& problems, const PairStatus& pair, Insta
   }
   const auto& leading = pair.replication.leading;
   if (!detail.empty() && leading && leading->hold_down_left >= 1s)
-    detail += fmt::format("; it will be readmitted in {}, as the delay doubles with each dropout",
+    detail += fmt::format("; it has caught up, and will be readmitted in {}",
                           format_duration(leading->hold_down_left));
   note_subjects(problems, ProblemKind::standby_behind, {{peer.node, detail}}, now);
 }

@@ -1,4 +1,4 @@
-// 543f9e4c8ba916f0cf9ec0b0115213799bedfedbe8c38cd603fc3c65c0181f00 of src/admin/console: see build.mjs
+// d6d40d92303377fbd9da6b725afa174d42839b45d73fec71aa617187514ba2fa of src/admin/console: see build.mjs
 /* Copyright (c) 2015-present Jason Miller
 Copyright (c) 2022-present Preact Team
 Copyright (c) 2022 Leon Sorokin
@@ -103,7 +103,7 @@ could stop the service. The <code>failover</code> line of <code>status</code> gi
 <li>If the standby is down, start its machine and run <code>systemctl start tandemq</code> there. If it is beyond
 repair, replace it (<code>/usr/share/doc/tandemq/guides/replace-machine.md</code>).</li>
 <li>If it stays behind, check its disk and the network between the nodes. If it &quot;will be readmitted&quot;,
-it has caught up. Do not restart it then, because the delay would start again.</li>
+do not restart it, because the delay would start again.</li>
 <li>If keepalived is stopped or stuck, run <code>systemctl restart tandemq-vip</code> on that node.</li>
 <li>If the witness is down, run <code>tandemqctl status --all</code>, and
 repair the witness (<code>/usr/share/doc/tandemq/guides/troubleshooting.md</code>). Do not restart either node

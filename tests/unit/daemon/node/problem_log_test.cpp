@@ -265,9 +265,7 @@ TEST_CASE("the problem of a standby that is held down names the rest of the dela
     };
     CHECK(detail(true, 16s).empty());  // A short delay is not a problem.
     for (int i = 0; i < 3'600; ++i) detail(!flaps || i % 2 == 1, 0s);
-    CHECK(detail(true, 299s)
-              .ends_with(
-                  "; it will be readmitted in 4 min 59 s, as the delay doubles with each dropout"));
+    CHECK(detail(true, 299s).ends_with("; it has caught up, and will be readmitted in 4 min 59 s"));
     CHECK(detail(true, 0s).ends_with(flaps ? " times" : " (streaming)"));
   }
 }
