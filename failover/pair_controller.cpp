@@ -653,6 +653,11 @@ std::optional<Lsn> PairController::acknowledged(const PairView& view) const {
 std::optional<Refused> PairController::compare_histories(const Hello& hello, const PairView& view) {
   const Hello own = describe(view);
   peer_.has_yielded = false;
+  // A standby has the history of the primary that it follows. That primary sent this Hello before
+  // the link was made, so the records that it seems to lack are its own newer ones.
+  if (hello.is_primary && hello.term_seen == own.term_seen && view.feed == nullptr &&
+      eligibility(view).follows)
+    return std::nullopt;
   if (must_yield(own, config_.term_number, hello)) {
     yield();
     if (view.feed == nullptr) return std::nullopt;

@@ -119,6 +119,37 @@ TEST_CASE("a response that the peer's Hello has overtaken does not let the last 
   CHECK(node.role() == Role::promoting);
 }
 
+TEST_CASE("a standby does not outrank its primary with records that it is getting from it") {
+  const Term term{4, term_number_of("a")};
+  for (const Lsn first : {Lsn{2}, Lsn{50}, Lsn{99}})  // The first record of the primary's term.
+    for (Lsn end = first; end < 100; ++end)
+      for (const bool follows : {true, false}) {
+        CAPTURE(first);
+        CAPTURE(end);
+        CAPTURE(follows);
+        const TermHistory terms{{Term{2, kUs}, 1}, {term, first}};
+        Node node;
+        REQUIRE(node.controller.record_following(term));
+        node.view.end = node.view.standby.end = {term, 100, 0};
+        node.view.terms = &terms;
+        Welcome welcome;
+        welcome.term = term;
+        node.controller.on_response(welcome);
+        Hello hello;  // Sent when the primary had no standby yet, and had served nobody.
+        hello.is_primary = true;
+        hello.term_seen = term;
+        hello.end = {term, end, 0};
+        hello.history = terms;
+        hello.acknowledged = first - 1;
+        // Without a link the Hello may be current, and the primary has then lost records.
+        node.view.has_link = follows;
+        const auto refused = node.controller.on_hello("a", hello);
+        REQUIRE(refused);
+        CHECK(refused->why == (follows ? Refused::Why::not_primary : Refused::Why::outranked));
+        if (follows) CHECK(node.role() == Role::insync);
+      }
+}
+
 TEST_CASE("a calm standby polls rarely, and takes over no later for that") {
   for (Milliseconds phase = 0ms; phase < PairController::kCalmPollInterval; phase += 7ms) {
     Node node;
