@@ -150,7 +150,7 @@ void GatewayProbe::read(PingSocket& ping) {
 void GatewayProbe::on_reply(std::uint64_t number) {
   const auto sent = std::find_if(sent_.begin(), sent_.end(),
                                  [number](const Sent& one) { return one.number == number; });
-  if (sent != sent_.end()) record_.on_response(number, sent->at);
+  if (sent != sent_.end()) record_.on_response(number, sent->at, number_, callbacks_.now());
 }
 
 }  // namespace tandemq

@@ -13,17 +13,19 @@ namespace tandemq {
 
 class GatewayRecord {
  public:
-  // Creates an empty record. Two answered pings count as uninterrupted if they are at most `gap`
-  // apart, or consecutive: a pause of this process is no fault of the network.
+  // Creates an empty record. A reply continues a run if it arrives at most `gap` after the last
+  // answered ping was sent, or if only one ping was sent since: a pause of this process is no fault
+  // of the network. The arrival counts, because Linux holds pings while ARP has no response, and
+  // sends them all when the network returns (unres_qlen in arp(7)).
   explicit GatewayRecord(Milliseconds gap) : gap_(gap) {}
 
-  // Records a reply to the ping with this `number`, which was sent at `sent_at`.
-  void on_response(std::uint64_t number, Instant sent_at);
+  // Records a reply to the ping with this `number`, which was sent at `sent_at`. `last_sent` is the
+  // number of the newest ping so far.
+  void on_response(std::uint64_t number, Instant sent_at, std::uint64_t last_sent, Instant now);
 
   // Returns when the last answered ping was sent, or zero if none was answered.
   [[nodiscard]] Instant responded_at() const { return responded_at_; }
-  // Returns the start of the latest uninterrupted run of answered pings, or never if none was
-  // answered.
+  // Returns when the latest uninterrupted run of replies began, or never if none has arrived.
   [[nodiscard]] Instant since() const { return since_; }
 
  private:

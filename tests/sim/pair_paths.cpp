@@ -30,7 +30,8 @@ void PairNode::ask_gateway() {
       world_.now + std::max(1ms, life_->controller->settings().heartbeat_timeout / kAsksOfTimeout);
   ++life_->pings;
   if (world_.ping_lost_once_in > 0 && world_.random.once_in(world_.ping_lost_once_in)) return;
-  if (world_.off_until[index_] <= world_.now) life_->gateway->on_response(life_->pings, world_.now);
+  if (world_.off_until[index_] <= world_.now)
+    life_->gateway->on_response(life_->pings, world_.now, life_->pings, world_.now);
 }
 
 void PairNode::send_beat() {
