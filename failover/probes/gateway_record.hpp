@@ -13,9 +13,9 @@ namespace tandemq {
 
 class GatewayRecord {
  public:
-  // Creates an empty record. A reply continues a run if it arrives at most `gap` after the last
-  // answered ping was sent, or if only one ping was sent since: a pause of this process is no fault
-  // of the network. The arrival counts, because Linux holds pings while ARP has no response, and
+  // Creates an empty record. A reply continues a run if it arrives at most `gap` after the
+  // previous one, or if only one ping was sent in between: a pause of this process is no fault of
+  // the network. The arrival counts, because Linux holds pings while ARP has no response, and
   // sends them all when the network returns (unres_qlen in arp(7)).
   explicit GatewayRecord(Milliseconds gap) : gap_(gap) {}
 
@@ -32,6 +32,8 @@ class GatewayRecord {
   const Milliseconds gap_;
   std::uint64_t number_ = 0;  // The number of the last answered ping.
   Instant responded_at_;
+  Instant arrived_at_;           // The arrival of its reply.
+  std::uint64_t last_sent_ = 0;  // The number of the newest ping at that time.
   Instant since_ = Instant::never();
 };
 

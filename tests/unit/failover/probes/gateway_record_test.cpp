@@ -69,3 +69,16 @@ TEST_CASE("an outage is a gap whether its pings are lost, or are held and answer
       CHECK(record.since() == (back_at - sent_at(1) > kGap ? back_at : sent_at(1)));
     }
 }
+
+TEST_CASE("a gateway that answers every ping leaves no gap, however slow it is") {
+  constexpr Milliseconds kInterval = 100ms;
+  for (Milliseconds delay = 0ms; delay < 1s; delay += 10ms) {
+    CAPTURE(delay.count());
+    GatewayRecord record(400ms);
+    const auto sent_meanwhile = static_cast<std::uint64_t>(delay / kInterval);
+    Instant sent_at{1'000};
+    for (std::uint64_t number = 1; number < 30; ++number, sent_at += kInterval)
+      record.on_response(number, sent_at, number + sent_meanwhile, sent_at + delay);
+    CHECK(record.since() == Instant{1'000} + delay);
+  }
+}
