@@ -117,10 +117,12 @@ class Recoverer {
 
   // Falls back on the row itself if that may have a retained message, or the summary is unusable.
   void restore_summary(ByteView key, ByteView value) {
-    if (const auto messages = read_summary_row(key, value)) {
-      const auto retained = std::ranges::lower_bound(retained_, messages->front().id);
-      const bool needs_bodies = retained != retained_.end() && *retained <= messages->back().id;
-      if (!needs_bodies && state_.restore_packed(key, *messages)) return count_row(Table::messages);
+    if (auto packed = read_summary_row(key, value)) {
+      const auto retained = std::ranges::lower_bound(retained_, packed->id(0));
+      const bool needs_bodies =
+          retained != retained_.end() && *retained <= packed->id(packed->size() - 1);
+      if (!needs_bodies && state_.restore_packed(key, std::move(*packed)))
+        return count_row(Table::messages);
     }
     const Result<TableRow> row = store_.find(Table::messages, key);
     if (!row) return add({"table messages", row.error().text, {}, cause_of(row.error().text)});

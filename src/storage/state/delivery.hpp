@@ -70,10 +70,10 @@ struct DeliveryEntry : DeliveryFields {
   }
 };
 
-// A delivery as a row of Table::queue has it.
-struct RowDelivery {
-  MessageId message{};     // None once released.
-  DeliveryEntry delivery;  // The delivery, without a reference to its message.
+// The fields in which the deliveries of a run may differ (storage/state/rows.hpp).
+struct RunDelivery {
+  MessageId message;  // MessageId::none once released.
+  mqtt::QoS qos;
 };
 
 }  // namespace tandemq

@@ -3,9 +3,14 @@
 #include "base/ensure.hpp"
 
 #include <algorithm>
-#include <span>
+#include <array>
 
 namespace tandemq {
+namespace {
+
+constexpr std::size_t kDigestSize = sizeof(std::uint64_t);
+
+}  // namespace
 
 MessageRow::MessageRow(const std::vector<MessageRef>& unpacked) : alive(unpacked.size()) {
   std::vector<decltype(messages_)::Entry> entries;
@@ -28,6 +33,29 @@ MessageRow::MessageRow(const std::vector<PackedMessage>& packed)
                                       is_temporary ? 0 : one.references + std::uint64_t{1}};
   });
   messages_.erase(packed.size());
+}
+
+void MessageRow::write(Writer& writer) const {
+  messages_.write(writer);
+  writer.bytes({reinterpret_cast<const char*>(digests_.data()), size() * kDigestSize});
+}
+
+std::optional<MessageRow> MessageRow::read(Reader& reader) {
+  MessageRow row;
+  row.messages_ = decltype(messages_)::read(reader);
+  row.alive = row.size();
+  const ByteView digests = reader.bytes(row.size() * kDigestSize);
+  if (!reader.ok() || row.size() == 0) return std::nullopt;
+  const auto [ids, expiries, sizes, packed] = row.messages_.views();
+  std::uint64_t previous = 0;
+  for (std::size_t i = 0; i < row.size(); ++i) {
+    const bool rises = std::exchange(previous, ids[i]) < ids[i];
+    if (!rises || expiries[i] > INT64_MAX || sizes[i] > UINT32_MAX || packed[i] != 1)
+      return std::nullopt;
+  }
+  row.digests_.resize(row.size());
+  digests.copy(reinterpret_cast<char*>(row.digests_.data()), digests.size());
+  return row;
 }
 
 std::size_t MessageRow::index_of(MessageId message) const {
@@ -95,9 +123,11 @@ std::vector<MessageId> MessageTable::unreferenced() const {
   unpacked_.for_each([&ids](const StoredMessage& stored) {
     if (stored.references == 0) ids.push_back(stored.id);
   });
-  for (const auto& [first, row] : rows_)
+  for (const auto& [first, row] : rows_) {
+    const PackedColumn packed = row.messages_.view(MessageRow::kPacked);
     for (std::size_t i = 0; i < row.size(); ++i)
-      if (row.messages_.get(i, MessageRow::kPacked) == 1) ids.push_back(row.id(i));
+      if (packed[i] == 1) ids.push_back(row.id(i));
+  }
   return ids;
 }
 
@@ -145,8 +175,27 @@ MessageSummary MessageTable::add_packed_reference(MessageId id) {
   }
   const auto [row, i] = sought.first != nullptr ? sought : existing_packed(id);
   const MessageSummary message = row->summary(i);
-  row->add_packed_reference(i);
+  row->messages_.increment({&i, 1}, MessageRow::kPacked);
   return message;
+}
+
+DeliveryTotals MessageTable::add_packed_references(std::span<const RunDelivery> deliveries) {
+  constexpr std::size_t kDeliveriesMax = 64;
+  if (sought_row_ == nullptr) return {};
+  MessageRow& row = *sought_row_;
+  const auto [row_ids, expiries, sizes, packed] = row.messages_.views();
+  std::array<std::size_t, kDeliveriesMax> places;
+  DeliveryTotals added;
+  std::size_t i = row.size();
+  for (const auto& [id, qos] : deliveries.first(std::min(deliveries.size(), kDeliveriesMax))) {
+    if (++i >= row.size() || row_ids[i] != number(id)) i = row.index_of(id);
+    if (i == row.size() || packed[i] == 0) break;
+    places[added.count++] = i;
+    added.bytes += sizes[i];
+    added.expires_at = std::min(added.expires_at, Instant{static_cast<std::int64_t>(expiries[i])});
+  }
+  row.messages_.increment(std::span(places).first(added.count), MessageRow::kPacked);
+  return added;
 }
 
 StoredMessage& MessageTable::unpack_reference(MessageId id) {
@@ -166,9 +215,9 @@ void MessageTable::add_row(MessageId first, const std::vector<MessageRef>& unpac
   rows_.emplace_hint(rows_.end(), first, MessageRow(unpacked));
 }
 
-void MessageTable::add_row(MessageId first, const std::vector<PackedMessage>& packed) {
-  rows_.emplace_hint(rows_.end(), first, MessageRow(packed));
+void MessageTable::add_row(MessageId first, MessageRow packed) {
   packed_count_ += packed.size();
+  rows_.emplace_hint(rows_.end(), first, std::move(packed));
 }
 
 void MessageTable::erase_row(Rows::iterator row) {

@@ -7,6 +7,7 @@
 // Owned by State, which alone changes it.
 #pragma once
 
+#include "storage/state/delivery.hpp"
 #include "storage/state/message_index.hpp"
 #include "storage/state/packed_numbers.hpp"
 #include "storage/state/stored_message.hpp"
@@ -14,6 +15,8 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -26,6 +29,16 @@ struct PackedMessage {
   std::uint32_t size = 0;
   std::uint32_t references = 0;  // The number of deliveries, all of which are packed.
 };
+
+struct DeliveryTotals {
+  std::size_t count = 0;                  // The number of deliveries; may be 0.
+  std::size_t bytes = 0;                  // Their total size.
+  Instant expires_at = Instant::never();  // Their earliest expiry.
+};
+
+// The limits for a row of messages. A single message may exceed the limit on bytes.
+inline constexpr std::size_t kRowMessagesMax = 256;
+inline constexpr std::uint64_t kRowBytesMax = 65'536;
 
 // The index of one row of Table::messages. The row is deleted with its last message.
 class MessageRow {
@@ -42,16 +55,12 @@ class MessageRow {
   }
   // Returns the index of the message, or size() if the row does not have it.
   [[nodiscard]] std::size_t index_of(MessageId message) const;
-  // For a loop over many messages. `packed` is 0 for a message that is not packed.
-  struct Columns {
-    PackedColumn ids, expiries, sizes, packed;
-  };
-  [[nodiscard]] Columns columns() const {
-    return {messages_.view(kId), messages_.view(kExpiry), messages_.view(kSize),
-            messages_.view(kPacked)};
-  }
-  // Counts a new packed delivery of message `i`, which must be packed.
-  void add_packed_reference(std::size_t i) { messages_.increment(i, kPacked); }
+
+  // Encode and decode a row whose messages are all packed and without references, as they are in a
+  // summary (storage/state/summary_rows.hpp). read() returns nothing if the bytes are anything
+  // else.
+  void write(Writer& writer) const;
+  static std::optional<MessageRow> read(Reader& reader);
 
   std::size_t alive = 0;  // The number of its messages that have not been removed.
 
@@ -59,6 +68,8 @@ class MessageRow {
   friend class MessageTable;
   // kPacked is 0 unless the message is packed, and then its references plus one.
   enum Column : std::size_t { kId, kExpiry, kSize, kPacked, kColumnCount };
+
+  MessageRow() = default;
 
   [[nodiscard]] MessageSummary summary(std::size_t i) const;
   [[nodiscard]] PackedMessage packed(std::size_t i) const;
@@ -81,8 +92,6 @@ class MessageTable {
   // Returns holds(id), and remembers the row of a packed message. The next search within that row
   // is then quick.
   [[nodiscard]] bool seek(MessageId id);
-  // Returns the row that the last seek() has remembered, or null.
-  [[nodiscard]] MessageRow* sought_row() { return sought_row_; }
   [[nodiscard]] std::size_t size() const { return unpacked_.size() + packed_count_; }
   [[nodiscard]] std::size_t packed_count() const { return packed_count_; }
   // Return the summary and the digest of a message, which must be in the table.
@@ -107,6 +116,9 @@ class MessageTable {
   // Counts a new packed delivery of a message that the table holds, and returns the message's
   // summary. Neither packs nor unpacks the message.
   MessageSummary add_packed_reference(MessageId id);
+  // Counts a reference for each of these packed deliveries, and returns their totals. Stops after
+  // 64, or at a message that is not packed in the row of the last seek().
+  DeliveryTotals add_packed_references(std::span<const RunDelivery> deliveries);
   // Turns the reference of a packed delivery into that of a DeliveryEntry. Unpacks the message if
   // necessary, and returns it.
   StoredMessage& unpack_reference(MessageId id);
@@ -119,8 +131,8 @@ class MessageTable {
   // Appends a row with the key `first` after all others, for messages that are already in the
   // table.
   void add_row(MessageId first, const std::vector<MessageRef>& unpacked);
-  // Appends a row with the key `first` after all others, and adds its messages in packed form.
-  void add_row(MessageId first, const std::vector<PackedMessage>& packed);
+  // Appends a row with the key `first` after all others, and adds its messages, which are packed.
+  void add_row(MessageId first, MessageRow packed);
   void erase_row(Rows::iterator row);
   // Drops the removed messages from the index of the row with the key `first`, and returns the ids
   // of those that remain. The result is empty if there is no such row.

@@ -156,9 +156,9 @@ std::size_t Outgoing::add_packed(DeliveryEntry&& delivery, MessageId message,
   return summary.size + ids_size;
 }
 
-std::size_t Outgoing::restore_run(std::span<const RowDelivery> rows) {
-  if (packed_count() == 0) return 0;
-  const PackedQueue::Run run = backlog_->packed.append_run(rows);
+std::size_t Outgoing::restore_run(std::span<const RunDelivery> rest) {
+  if (packed_count() == 0 || rest.empty()) return 0;
+  const DeliveryTotals run = backlog_->packed.append_run(rest);
   note_queued(run.bytes, run.expires_at);
   return run.count;
 }

@@ -64,9 +64,9 @@ class Outgoing {
   // Appends a queued delivery in packed form, and counts its reference in `messages`. Returns the
   // bytes by which the queue grows.
   std::size_t add_packed(DeliveryEntry&& delivery, MessageId message, MessageTable& messages);
-  // Appends the first of `rows` to the packed deliveries, if there are any, and returns their
+  // If the last delivery is packed, continues its run with some of `rest`, and returns their
   // number. See PackedQueue::append_run().
-  std::size_t restore_run(std::span<const RowDelivery> rows);
+  std::size_t restore_run(std::span<const RunDelivery> rest);
   // Puts the oldest queued delivery in flight with this packet id, and returns an empty entry. A
   // QoS 0 delivery, whose `packet_id` is 0, is removed and returned instead.
   DeliveryEntry send(std::uint16_t packet_id);

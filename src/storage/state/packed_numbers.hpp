@@ -4,6 +4,8 @@
 // few hundred entries. Not thread-safe.
 #pragma once
 
+#include "base/wire.hpp"
+
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -44,11 +46,20 @@ class PackedNumbers {
   [[nodiscard]] PackedColumn view(std::size_t column) const {
     return {bytes_.data() + offsets_[column], stride(), bases_[column], distance_max(column)};
   }
+  [[nodiscard]] std::array<PackedColumn, kColumns> views() const {
+    std::array<PackedColumn, kColumns> all;
+    for_each_column([&](std::size_t column) { all[column] = view(column); });
+    return all;
+  }
 
+  [[nodiscard]] Entry entry(std::size_t i) const {
+    Entry numbers;
+    for_each_column([&](std::size_t column) { numbers[column] = get(i, column); });
+    return numbers;
+  }
   [[nodiscard]] std::vector<Entry> entries() const {
     std::vector<Entry> all(size_);
-    for (std::size_t i = 0; i < size_; ++i)
-      for (std::size_t column = 0; column < kColumns; ++column) all[i][column] = get(i, column);
+    for (std::size_t i = 0; i < size_; ++i) all[i] = entry(i);
     return all;
   }
 
@@ -81,10 +92,10 @@ class PackedNumbers {
     Entry least = entry_at(0);
     Entry most = least;
     for (std::size_t i = 1; i < count; ++i) {
-      const Entry entry = entry_at(i);
+      const Entry next = entry_at(i);
       for_each_column([&](std::size_t column) {
-        least[column] = std::min(least[column], entry[column]);
-        most[column] = std::max(most[column], entry[column]);
+        least[column] = std::min(least[column], next[column]);
+        most[column] = std::max(most[column], next[column]);
       });
     }
     bases_ = least;
@@ -106,24 +117,41 @@ class PackedNumbers {
     assign(all);
   }
 
-  // Usually writes a single byte. After set(), a read of the next entry would stall the processor,
-  // because its word overlaps the one just written.
-  void increment(std::size_t i, std::size_t column) {
-    std::uint8_t& lowest = bytes_[i * stride() + offsets_[column]];
-    if (distance_max(column) == 0 || lowest == UINT8_MAX) return set(i, column, get(i, column) + 1);
-    ++lowest;
+  // Adds 1 to the column of each of these entries, usually by writing a single byte. After set(), a
+  // read of the next entry would stall the processor, because its word overlaps the one just
+  // written.
+  void increment(std::span<const std::size_t> indexes, std::size_t column) {
+    for (auto i = indexes.begin(); i != indexes.end();) {
+      std::uint8_t* const lowest = bytes_.data() + offsets_[column];
+      const std::size_t step = stride();
+      if (distance_max(column) > 0)
+        for (; i != indexes.end() && lowest[*i * step] < UINT8_MAX; ++i) ++lowest[*i * step];
+      if (i == indexes.end()) return;
+      set(*i, column, get(*i, column) + 1);
+      ++i;
+    }
   }
 
-  void append(std::span<const Entry> more) {
+  // Appends `count` entries. Calls `entry_at` several times with each index.
+  template <class EntryAt>
+  void append(std::size_t count, EntryAt entry_at) {
+    Entry distances{};  // The bits that are set in any distance of a column.
+    for (std::size_t i = 0; i < count; ++i) {
+      const Entry next = entry_at(i);
+      for_each_column(
+          [&](std::size_t column) { distances[column] |= next[column] - bases_[column]; });
+    }
     bool all_fit = true;
-    for (const Entry& entry : more)
-      for_each_column([&](std::size_t column) { all_fit &= fits(column, entry[column]); });
-    if (all_fit) return encode(more.size(), [more](std::size_t i) { return more[i]; });
-    std::vector<Entry> all = entries();
-    all.insert(all.end(), more.begin(), more.end());
-    assign(all);
+    for_each_column(
+        [&](std::size_t column) { all_fit &= distances[column] <= distance_max(column); });
+    if (all_fit) return encode(count, entry_at);
+    const PackedNumbers old = std::move(*this);
+    assign(old.size() + count,
+           [&](std::size_t i) { return i < old.size() ? old.entry(i) : entry_at(i - old.size()); });
   }
-  void push_back(const Entry& entry) { append({&entry, 1}); }
+  void push_back(const Entry& last) {
+    append(1, [&last](std::size_t) { return last; });
+  }
 
   void erase(std::size_t i) {
     const auto first = bytes_.begin() + static_cast<std::ptrdiff_t>(i * stride());
@@ -133,6 +161,35 @@ class PackedNumbers {
   }
 
   void shrink_to_fit() { bytes_.shrink_to_fit(); }
+
+  // Writes the array as it lies in memory, so that reading it takes a single copy:
+  //   varint count | for each column: varint base, u8 width | the entries
+  void write(Writer& writer) const {
+    writer.varint(size_);
+    for (std::size_t column = 0; column < kColumns; ++column) {
+      writer.varint(bases_[column]);
+      writer.u8(static_cast<std::uint8_t>(offsets_[column + 1] - offsets_[column]));
+    }
+    writer.bytes({reinterpret_cast<const char*>(bytes_.data()), encoded_bytes()});
+  }
+  // Reads the result of write(). If that is malformed, fails the reader and returns an empty array.
+  static PackedNumbers read(Reader& reader) {
+    PackedNumbers numbers;
+    const std::uint64_t count = reader.varint();
+    if (count > UINT32_MAX) reader.fail();
+    for (std::size_t column = 0; column < kColumns; ++column) {
+      numbers.bases_[column] = reader.varint();
+      const std::uint8_t width = reader.u8();
+      if (width > kWordSize) reader.fail();
+      numbers.offsets_[column + 1] = static_cast<std::uint8_t>(numbers.offsets_[column] + width);
+    }
+    const ByteView bytes = reader.bytes(count * numbers.stride());
+    if (!reader.ok()) return {};
+    numbers.size_ = static_cast<std::uint32_t>(count);
+    numbers.bytes_.resize(bytes.size() + kWordSize);
+    bytes.copy(reinterpret_cast<char*>(numbers.bytes_.data()), bytes.size());
+    return numbers;
+  }
 
  private:
   static_assert(std::endian::native == std::endian::little);
@@ -169,11 +226,12 @@ class PackedNumbers {
     size_ += static_cast<std::uint32_t>(count);
     bytes_.resize(encoded_bytes() + kWordSize);
     std::uint8_t* out = bytes_.data() + begin;
-    const auto offsets = offsets_;  // A copy, because a write through `out` might alias a member.
+    const auto offsets = offsets_;  // Copies, because a write through `out` might alias a member.
+    const Entry bases = bases_;
     for (std::size_t i = 0; i < count; ++i, out += offsets.back()) {
-      const Entry entry = entry_at(i);
+      const Entry next = entry_at(i);
       for_each_column([&](std::size_t column) {
-        const std::uint64_t distance = entry[column] - bases_[column];
+        const std::uint64_t distance = next[column] - bases[column];
         std::memcpy(out + offsets[column], &distance, kWordSize);
       });
     }

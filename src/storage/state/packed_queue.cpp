@@ -3,7 +3,6 @@
 #include "base/ensure.hpp"
 
 #include <algorithm>
-#include <array>
 #include <bit>
 
 namespace tandemq {
@@ -114,34 +113,21 @@ MessageSummary PackedQueue::push_back(DeliveryEntry&& entry, MessageId message,
   return messages.add_packed_reference(message);
 }
 
-[[gnu::flatten]] PackedQueue::Run PackedQueue::append_run(std::span<const RowDelivery> rows) {
-  constexpr std::size_t kRunMax = 64;
-  MessageRow* const row = messages_->sought_row();
-  if (row == nullptr || rows.empty()) return {};
+[[gnu::flatten]] DeliveryTotals PackedQueue::append_run(std::span<const RunDelivery> rest) {
   Chunk& chunk = chunks_.back();
-  std::array<decltype(chunk.deliveries)::Entry, kRunMax> entries;
-  std::array<std::size_t, kRunMax> places;
-  Run run;
-  const MessageRow::Columns columns = row->columns();
-  std::size_t place = row->size();
-  std::uint64_t last = last_sequence();
-  for (const auto& [message, entry] : rows.first(std::min(rows.size(), kRunMax))) {
-    if (entry.phase != DeliveryPhase::queued || entry.subscription_ids || entry.sequence <= last ||
-        entry.sequence - chunk.first_sequence >= kChunkSequences)
-      break;
-    if (++place >= row->size() || columns.ids[place] != number(message))
-      place = row->index_of(message);
-    if (place == row->size() || columns.packed[place] == 0) break;
-    last = entry.sequence;
-    places[run.count] = place;
-    entries[run.count++] = {entry.sequence, number(message), entry.share, flags_of(entry), 0};
-    run.bytes += columns.sizes[place];
-    run.expires_at =
-        std::min(run.expires_at, Instant{static_cast<std::int64_t>(columns.expiries[place])});
-  }
+  const std::size_t room = kChunkSequences - 1 - (last_sequence() - chunk.first_sequence);
+  DeliveryTotals run = messages_->add_packed_references(rest.first(std::min(rest.size(), room)));
   if (run.count == 0) return run;
-  for (std::size_t i = 0; i < run.count; ++i) row->add_packed_reference(places[i]);
-  chunk.deliveries.append(std::span(entries).first(run.count));
+  const auto last = chunk.deliveries.entry(chunk.deliveries.size() - 1);
+  chunk.deliveries.append(run.count, [last, rest](std::size_t i) {
+    auto entry = last;
+    entry[kSequence] += i + 1;
+    entry[kMessage] = number(rest[i].message);
+    entry[kFlags] = (last[kFlags] & ~kQosBits) | static_cast<std::uint64_t>(rest[i].qos);
+    return entry;
+  });
+  if (const std::uint64_t list = last[kIdentifiers]; list != 0)
+    run.bytes += run.count * size_of_identifiers(chunk.identifiers[list - 1].get());
   counts_.back() += run.count;
   size_ += run.count;
   return run;

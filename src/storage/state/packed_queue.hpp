@@ -18,12 +18,6 @@ namespace tandemq {
 
 class PackedQueue {
  public:
-  struct Run {
-    std::size_t count = 0;                  // The number of deliveries; may be 0.
-    std::size_t bytes = 0;                  // Their total size.
-    Instant expires_at = Instant::never();  // Their earliest expiry.
-  };
-
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] Delivery operator[](std::size_t i) const;
   // Returns the index of the first delivery with this sequence or a later one; size() if there is
@@ -36,10 +30,10 @@ class PackedQueue {
   // Appends a queued delivery of this message, counts the reference in `messages`, and returns the
   // message's summary. The table must be the same each time, and must not move.
   MessageSummary push_back(DeliveryEntry&& entry, MessageId message, MessageTable& messages);
-  // Appends the first of `rows` as push_back() would, but several times as fast. Stops at a
-  // delivery that is in flight, out of order or in the next chunk, has Subscription Identifiers, or
-  // whose message is not packed in MessageTable::sought_row(). The queue must not be empty.
-  Run append_run(std::span<const RowDelivery> rows);
+  // Continues the run of the last delivery with `rest`, many times as fast as push_back() would,
+  // and returns the totals of the new deliveries. Stops at the end of the chunk, or where
+  // MessageTable::add_packed_references() stops. The queue must not be empty.
+  DeliveryTotals append_run(std::span<const RunDelivery> rest);
   // Removes and returns delivery `i`. The result takes over its reference to the message.
   DeliveryEntry take(std::size_t i);
   Delivery set_has_row(std::size_t i);  // Returns the delivery, with only the id in its summary.

@@ -1,9 +1,11 @@
 #include "storage/state/rows.hpp"
 
+#include "base/utf8.hpp"
 #include "mqtt/topic/name.hpp"
 #include "storage/journal/wire_fields.hpp"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <utility>
 
@@ -13,44 +15,76 @@ namespace {
 // The Message itself, its reference count, and what malloc rounds up, measured with jemalloc.
 constexpr std::uint64_t kAroundBody = 256;
 
-// The fields after the message id in most deliveries: no share, no packet id, QoS 1, queued, and
-// no retain flag.
-constexpr ByteView kUsualFields{"\0\0\1\0\0", 5};
-static_assert(static_cast<int>(DeliveryPhase::queued) == 0);
-
 std::size_t varint_size(std::uint64_t value) {
   return static_cast<std::size_t>(64 - std::countl_zero(value | 1U) + 6) / 7;
 }
 
-// Reads one delivery, and fails the reader if its fields are inconsistent.
-void read_delivery(std::uint64_t sequence, Reader& fields, RowDelivery& row) {
-  row.delivery.has_row = true;
-  row.delivery.sequence = sequence;
-  row.message = static_cast<MessageId>(fields.varint());
-  if (Reader(fields).remaining() == kUsualFields && row.message != MessageId::none) {
-    row.delivery.qos = mqtt::QoS::at_least_once;
-    fields.remaining();
-    return;
-  }
-  row.delivery.share = fields.varint();
-  row.delivery.packet_id = read_u16(fields);
-  row.delivery.qos = read_qos(fields, fields.u8());
+// Reads the fields after a delivery's message id, and fails the reader if they are inconsistent.
+DeliveryEntry read_delivery(std::uint64_t sequence, MessageId message, Reader& fields) {
+  DeliveryEntry delivery;
+  delivery.has_row = true;
+  delivery.sequence = sequence;
+  delivery.share = fields.varint();
+  delivery.packet_id = read_u16(fields);
+  delivery.qos = read_qos(fields, fields.u8());
   const std::uint8_t phase = fields.u8();
-  row.delivery.phase = static_cast<DeliveryPhase>(phase);
+  delivery.phase = static_cast<DeliveryPhase>(phase);
   const std::uint8_t retain = fields.u8();
-  row.delivery.retain = retain == 1;
+  delivery.retain = retain == 1;
   if (fields.size() > 0) {
     SubscriptionIds ids;
     while (fields.size() > 0) ids.push_back(read_u32(fields));
     if (!are_usable_identifiers(ids)) fields.fail();
-    row.delivery.subscription_ids = std::make_unique<const SubscriptionIds>(std::move(ids));
+    delivery.subscription_ids = std::make_unique<const SubscriptionIds>(std::move(ids));
   }
 
-  const bool released = row.delivery.phase == DeliveryPhase::released;
-  const bool queued = row.delivery.phase == DeliveryPhase::queued;
-  const bool fits = phase <= 2 && retain <= 1 && released == (row.message == MessageId::none) &&
-                    queued == (row.delivery.packet_id == 0);
+  const bool released = delivery.phase == DeliveryPhase::released;
+  const bool queued = delivery.phase == DeliveryPhase::queued;
+  const bool fits = phase <= 2 && retain <= 1 && released == (message == MessageId::none) &&
+                    queued == (delivery.packet_id == 0);
   if (!fits) fields.fail();
+  return delivery;
+}
+
+// Reads the deliveries that continue a run, appends them, and returns their number. `first` is the
+// encoding of the run's first delivery, and `id` the message id within it. Only the id, the QoS and
+// the first byte of the sequence may differ, so comparing words replaces most of the decoding.
+std::size_t read_rest_of_run(ByteView first, ByteView id, Reader& block,
+                             std::vector<RunDelivery>& deliveries) {
+  using swar::word_at;
+  constexpr std::size_t kWord = sizeof(std::uint64_t);
+  constexpr std::size_t kIdBytesMax = 9;  // A tenth byte could overflow.
+  std::array<char, 3 * kWord> equal_bits;
+  const std::size_t size = first.size();
+  if (size < kWord || size > equal_bits.size() || id.size() > kIdBytesMax) return 0;
+  const auto id_at = static_cast<std::size_t>(id.data() - first.data());
+  Reader after_id(first.substr(id_at + id.size()));
+  after_id.varint();  // The share.
+  after_id.varint();  // The packet id.
+  const std::size_t qos_at = size - after_id.size();
+  equal_bits.fill('\xFF');
+  equal_bits[0] = '\xC0';                              // The sequence stays within its block.
+  std::fill_n(&equal_bits[id_at], id.size(), '\x80');  // The id has the same length.
+  equal_bits[qos_at] = 0;
+
+  std::size_t count = 0;
+  for (ByteView next = Reader(block).remaining(); next.size() >= size; next.remove_prefix(size)) {
+    const auto differs = [&](std::size_t at) {
+      return ((word_at(&next[at]) ^ word_at(&first[at])) & word_at(&equal_bits[at])) != 0;
+    };
+    if (differs(0) || differs(size - kWord) || (size > 2 * kWord && differs(kWord)) ||
+        next[0] - first[0] != static_cast<int>(count) + 1)
+      break;
+    std::uint64_t message = 0;
+    for (const char* byte = &next[id_at + id.size()]; byte != &next[id_at];)
+      message = message << 7U | (static_cast<std::uint8_t>(*--byte) & 0x7FU);
+    const auto qos = static_cast<mqtt::QoS>(next[qos_at]);
+    if (message == 0 || qos > mqtt::QoS::exactly_once) break;
+    deliveries.emplace_back() = {static_cast<MessageId>(message), qos};
+    ++count;
+  }
+  block.bytes(count * size);
+  return count;
 }
 
 }  // namespace
@@ -150,6 +184,15 @@ void write_delivery(StagedWriter& block, const Delivery& delivery) {
     for (const std::uint32_t id : *delivery.subscription_ids) block.varint(id);
 }
 
+DeliveryEntry DeliveryRun::delivery(std::size_t i, mqtt::QoS qos) const {
+  DeliveryEntry entry{DeliveryFields(first), nullptr, nullptr, nullptr};
+  entry.sequence += i;
+  entry.qos = qos;
+  if (first.subscription_ids)
+    entry.subscription_ids = std::make_unique<const SubscriptionIds>(*first.subscription_ids);
+  return entry;
+}
+
 // Flattened, because a start reads millions of deliveries.
 [[gnu::flatten]] Result<QueueRow> read_queue_row(ByteView key, ByteView value) {
   const TRY(opened, open_row(Table::queue, key, value));
@@ -161,10 +204,18 @@ void write_delivery(StagedWriter& block, const Delivery& delivery) {
   Reader block(*opened);
   row.deliveries.reserve(first_sequence(1));
   while (fits && !block.done()) {
+    const ByteView unread = Reader(block).remaining();
     const std::uint64_t sequence = block.varint();
-    Reader fields(block.varint_bytes());
-    read_delivery(sequence, fields, row.deliveries.emplace_back());
+    const ByteView all_fields = block.varint_bytes();
+    Reader fields(all_fields);
+    const auto message = static_cast<MessageId>(fields.varint());
+    const ByteView id = all_fields.substr(0, all_fields.size() - fields.size());
+    DeliveryRun& run = row.runs.emplace_back(DeliveryRun{read_delivery(sequence, message, fields)});
+    row.deliveries.push_back({message, run.first.qos});
     fits = block.ok() && fields.done() && block_of(sequence) == place;
+    if (!fits || run.first.phase != DeliveryPhase::queued) continue;
+    const ByteView encoded = unread.substr(0, unread.size() - block.size());
+    run.size += read_rest_of_run(encoded, id, block, row.deliveries);
   }
   if (!fits) return failure("the fields are inconsistent");
   return row;

@@ -40,9 +40,19 @@ std::string session_fields(const Session& session);
 // Decodes a session's row. Returns null if the key or the fields are malformed.
 std::unique_ptr<Session> read_session_fields(ByteView key, Reader& fields);
 
+// A run is a series of deliveries with consecutive sequences that differ only in their message and
+// QoS. A row of a long queue is usually a single run.
+struct DeliveryRun {
+  DeliveryEntry first;  // Without a reference to its message.
+  std::size_t size = 1;
+
+  // Returns delivery `i` of the run, which has this QoS.
+  [[nodiscard]] DeliveryEntry delivery(std::size_t i, mqtt::QoS qos) const;
+};
 struct QueueRow {
   SessionId session{};
-  std::vector<RowDelivery> deliveries;
+  std::vector<DeliveryRun> runs;
+  std::vector<RunDelivery> deliveries;  // Those of all runs, in order.
 };
 void write_delivery(StagedWriter& block, const Delivery& delivery);
 Result<QueueRow> read_queue_row(ByteView key, ByteView value);

@@ -46,7 +46,6 @@ inline constexpr std::uint64_t kRowsExpectedMax = 10'000'000;
 // The number of deliveries at each end of a queue that the partial digest covers.
 inline constexpr std::size_t kDigestedEnds = 512;
 
-struct RowDelivery;
 struct StoredWill {
   WillSet will;
   Instant at = Instant::never();  // The due time; never() while the client is connected.
@@ -176,7 +175,7 @@ class State {
   Result<void> restore_messages(ByteView key, ByteView value,
                                 const std::function<bool(MessageId)>& needs_body);
   // Loads a row of Table::messages from its summary (storage/state/summary_rows.hpp).
-  Result<void> restore_packed(ByteView key, const std::vector<PackedMessage>& messages);
+  Result<void> restore_packed(ByteView key, MessageRow row);
   void reserve(Table table, std::uint64_t rows);  // Reserves space for about `rows` rows.
   // Completes the loading: removes the messages that nothing refers to, which rows may still
   // contain.
@@ -242,7 +241,7 @@ class State {
   Result<void> restore_session(ByteView key, Reader& fields, ByteView value);
   Result<void> restore_subscription(ByteView key, Reader& fields);
   Result<void> restore_queue(ByteView key, ByteView value);
-  Result<void> restore_delivery(Session& session, RowDelivery&& row);
+  Result<void> restore_delivery(Session& session, DeliveryEntry&& delivery, MessageId message);
   Result<void> restore_retained(ByteView key, ByteView value);
   Result<void> restore_retained(MessageId id);
   Result<void> restore_will(ByteView key, Reader& fields);

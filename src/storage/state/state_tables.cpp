@@ -14,9 +14,6 @@
 namespace tandemq {
 namespace {
 
-// The limits for a row of messages. A single message may exceed the limit on bytes.
-constexpr std::size_t kRowMessagesMax = 256;
-constexpr std::uint64_t kRowBytesMax = 65'536;
 // A collection rewrites sparse rows up to this many bytes, or up to as many as it adds. The other
 // rows wait, because all rows become sparse at once when many sessions drain in turn.
 constexpr std::uint64_t kRewrittenBytes = 2'000'000;
@@ -342,7 +339,7 @@ Result<void> State::restore_messages(ByteView key, ByteView value,
   });
   if (!read) return read;
   if (messages.empty() || !usable) return inconsistent_fields();
-  if (auto restored = restore_packed(key, messages); !restored) return restored;
+  if (auto restored = restore_packed(key, MessageRow(messages)); !restored) return restored;
   for (const MessageRef& body : bodies) {
     StoredMessage& stored = *messages_->unpack(body->id);
     stored.body = body;
@@ -352,12 +349,12 @@ Result<void> State::restore_messages(ByteView key, ByteView value,
   return {};
 }
 
-Result<void> State::restore_packed(ByteView key, const std::vector<PackedMessage>& messages) {
+Result<void> State::restore_packed(ByteView key, MessageRow row) {
   const auto first = static_cast<MessageId>(Reader(key).u64());
   if (!messages_->is_after_rows(first)) return failure("a later message already exists");
   next_message_id_ =
-      std::max(next_message_id_, static_cast<MessageId>(number(messages.back().id) + 1));
-  messages_->add_row(first, messages);
+      std::max(next_message_id_, static_cast<MessageId>(number(row.id(row.size() - 1)) + 1));
+  messages_->add_row(first, std::move(row));
   return {};
 }
 
@@ -370,14 +367,19 @@ Result<void> State::restore_queue(ByteView key, ByteView value) {
   const std::size_t depth = owner.outgoing.queued_count();
   std::size_t lost = 0;
   std::string why;
-  for (std::span rest(row->deliveries); !rest.empty();) {
-    const Result<void> restored = restore_delivery(owner, std::move(rest.front()));
-    rest = rest.subspan(1);
-    // In a long queue, the next deliveries usually have their messages in the same row.
-    rest = rest.subspan(owner.outgoing.restore_run(rest));
-    if (restored) continue;
-    why = restored.error().text;
-    ++lost;
+  std::span<const RunDelivery> unread(row->deliveries);
+  for (const DeliveryRun& run : row->runs) {
+    const std::span<const RunDelivery> deliveries = unread.first(run.size);
+    unread = unread.subspan(run.size);
+    for (std::size_t i = 0; i < run.size; ++i) {
+      const auto [message, qos] = deliveries[i];
+      if (const auto restored = restore_delivery(owner, run.delivery(i, qos), message)) {
+        i += owner.outgoing.restore_run(deliveries.subspan(i + 1));
+      } else {
+        why = restored.error().text;
+        ++lost;
+      }
+    }
   }
   if (const std::size_t added = owner.outgoing.queued_count() - depth; added > 0)
     queues_.grow(depth + added, added);
@@ -386,19 +388,20 @@ Result<void> State::restore_queue(ByteView key, ByteView value) {
                  why);
 }
 
-Result<void> State::restore_delivery(Session& session, RowDelivery&& row) {
+Result<void> State::restore_delivery(Session& session, DeliveryEntry&& delivery,
+                                     MessageId message) {
   Outgoing& outgoing = session.outgoing;
-  const bool queued = row.delivery.phase == DeliveryPhase::queued;
-  if (row.delivery.sequence < outgoing.next_sequence() || (!queued && outgoing.queued_count() > 0))
+  const bool queued = delivery.phase == DeliveryPhase::queued;
+  if (delivery.sequence < outgoing.next_sequence() || (!queued && outgoing.queued_count() > 0))
     return inconsistent_fields();
-  if (!queued && outgoing.find_inflight(row.delivery.packet_id)) return inconsistent_fields();
-  if (row.message != MessageId::none && !messages_->seek(row.message))
-    return failure("message {} is missing", number(row.message));
+  if (!queued && outgoing.find_inflight(delivery.packet_id)) return inconsistent_fields();
+  if (message != MessageId::none && !messages_->seek(message))
+    return failure("message {} is missing", number(message));
   if (queued && session.packs_next(false)) {
-    outgoing.add_packed(std::move(row.delivery), row.message, *messages_);
+    outgoing.add_packed(std::move(delivery), message, *messages_);
   } else {
-    if (row.message != MessageId::none) row.delivery.stored = &refer(row.message);
-    outgoing.restore(std::move(row.delivery));
+    if (message != MessageId::none) delivery.stored = &refer(message);
+    outgoing.restore(std::move(delivery));
   }
   if (!queued) ++inflight_count_;
   return {};

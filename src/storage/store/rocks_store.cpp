@@ -32,6 +32,7 @@ std::string summaries_mark(MessageId from, const Position& at) {
   Writer writer(mark);
   writer.u64(at.lsn);
   writer.u64(at.chain);
+  writer.u8(kSummaryFormat);
   return mark;
 }
 

@@ -7,7 +7,7 @@
 // replays the log from there: at most two segments or kReplayRecords, plus one round of changes.
 //
 // The default column family has the summaries of the message rows. The preview ignores it, and so
-// leaves it stale after a downgrade. Its first row therefore names the position that it is for.
+// leaves it stale after a downgrade. Its first row therefore names its position and its format.
 // Owned by the node. store.hpp has the threading rules. Any thread may call the methods added here.
 #pragma once
 

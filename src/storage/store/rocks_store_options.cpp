@@ -21,6 +21,8 @@ constexpr std::uint64_t kMiB = 1ULL << 20;
 constexpr std::size_t kDeletionWindow = 1'024;
 constexpr std::size_t kDeletionsMax = 512;
 
+constexpr std::size_t kSummaryBlockBytes = 32'768;
+
 rocksdb::BlockBasedTableOptions file_options(const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::BlockBasedTableOptions files;
   files.block_cache = cache;
@@ -47,6 +49,18 @@ rocksdb::ColumnFamilyOptions table_options(const RocksOptions& options,
   family.table_properties_collector_factories = {
       rocksdb::NewCompactOnDeletionCollectorFactory(kDeletionWindow, kDeletionsMax)};
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(file_options(cache)));
+  return family;
+}
+
+// Summaries are only scanned, and damage to them loses nothing, so their blocks can be large. Most
+// of their bytes are digests, which do not compress.
+rocksdb::ColumnFamilyOptions summary_options(const RocksOptions& options,
+                                             const std::shared_ptr<rocksdb::Cache>& cache) {
+  rocksdb::ColumnFamilyOptions family = table_options(options, cache);
+  rocksdb::BlockBasedTableOptions files = file_options(cache);
+  files.block_size = kSummaryBlockBytes;
+  family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(files));
+  family.compression = rocksdb::kNoCompression;
   return family;
 }
 
@@ -90,7 +104,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> column_families(const RocksOptions&
   // Use one shard, because a file's index must fit into it and few threads read.
   const std::shared_ptr<rocksdb::Cache> cache = rocksdb::NewLRUCache(options.cache_bytes, 0);
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
-  families.emplace_back(rocksdb::kDefaultColumnFamilyName, table_options(options, cache));
+  families.emplace_back(rocksdb::kDefaultColumnFamilyName, summary_options(options, cache));
   for (std::size_t i = 0; i < kTableCount; ++i) {
     families.emplace_back(std::string(name(static_cast<Table>(i))), table_options(options, cache));
   }

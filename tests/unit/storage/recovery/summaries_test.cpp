@@ -157,6 +157,11 @@ TEST_CASE("a start reads a row of messages only if it has to, and a damaged summ
     summaries.back().second[3] ^= 1;
     exchange_summaries(directory, summaries);
   }
+  SUBCASE("the summaries have another format") {
+    summaries.front().second.back() ^= 1;
+    exchange_summaries(directory, summaries);
+    CHECK_FALSE(open_summarised(directory)->summarised_from().has_value());
+  }
   State state;
   CHECK(report_of(start_quickly(*open_summarised(directory), state)) == "");
   CHECK(state.digest() == history.state.digest());
@@ -168,7 +173,7 @@ TEST_CASE("an unreadable block of summaries loses nothing, and is reported") {
   RecordedHistory history(*store);
   history.begin();
   std::vector<Mutation> backlog;
-  for (std::uint64_t id = 5; id < 5'000; ++id) {
+  for (std::uint64_t id = 5; id < 20'000; ++id) {
     backlog.emplace_back(in_history::stored(id, "t", noise(id, 20)));
     backlog.emplace_back(in_history::queued(in_history::kAnn, id, id));
   }

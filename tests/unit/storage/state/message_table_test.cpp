@@ -12,10 +12,10 @@ namespace {
 
 // One row with the packed messages 10, 11 and 14.
 void add_packed_row(MessageTable& table) {
-  table.add_row(MessageId{9},
-                std::vector<PackedMessage>{{MessageId{10}, Instant::never(), 111, 100, 1},
-                                           {MessageId{11}, Instant{-5}, UINT64_MAX, 70'000, 0},
-                                           {MessageId{14}, Instant{50}, 0, 1, 300}});
+  table.add_row(MessageId{9}, MessageRow(std::vector<PackedMessage>{
+                                  {MessageId{10}, Instant::never(), 111, 100, 1},
+                                  {MessageId{11}, Instant{-5}, UINT64_MAX, 70'000, 0},
+                                  {MessageId{14}, Instant{50}, 0, 1, 300}}));
 }
 
 }  // namespace
@@ -69,4 +69,28 @@ TEST_CASE("a trimmed row keeps its packed and its unpacked messages") {
   CHECK(table.trim_row(MessageId{10}).empty());
   CHECK_FALSE(table.holds(MessageId{11}));
   CHECK(table.unpack(MessageId{14})->references == 300);
+}
+
+TEST_CASE("a row is read only if it is whole, sorted, and has no references") {
+  const auto encode = [](const std::vector<PackedMessage>& messages) {
+    std::string bytes;
+    Writer writer(bytes);
+    MessageRow(messages).write(writer);
+    return bytes;
+  };
+  const auto is_read = [](ByteView bytes) {
+    Reader reader(bytes);
+    return MessageRow::read(reader).has_value();
+  };
+  const PackedMessage first{MessageId{9}, Instant::never(), 1, 10, 0};
+  const PackedMessage second{MessageId{900}, Instant{5}, UINT64_MAX, UINT32_MAX, 0};
+  const std::string bytes = encode({first, second});
+  CHECK(is_read(bytes));
+  for (std::size_t size = 0; size < bytes.size(); ++size)
+    CHECK_FALSE(is_read(ByteView(bytes).substr(0, size)));
+  CHECK_FALSE(is_read(encode({second, first})));
+  CHECK_FALSE(is_read(encode({first, first})));
+  CHECK_FALSE(is_read(encode({{MessageId::none, Instant::never(), 1, 10, 0}})));
+  CHECK_FALSE(is_read(encode({{MessageId{9}, Instant{-1}, 1, 10, 0}})));
+  CHECK_FALSE(is_read(encode({{MessageId{9}, Instant::never(), 1, 10, 1}})));
 }

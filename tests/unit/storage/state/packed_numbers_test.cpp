@@ -1,6 +1,7 @@
 #include "storage/state/packed_numbers.hpp"
 
 #include <random>
+#include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -48,14 +49,26 @@ TEST_CASE("packed numbers behave like a vector, whatever their size") {
         model[i][i % 2] = any();
         numbers.set(i, i % 2, model[i][i % 2]);
       } else if (choice == 4) {
-        for (std::uint64_t times = random() % 300; times > 0; --times, ++model[i][i % 2])
-          numbers.increment(i, i % 2);
+        std::vector<std::size_t> indexes(random() % 600);
+        for (std::size_t& index : indexes) {
+          index = random() % 2 == 0 ? i : random() % model.size();
+          ++model[index][i % 2];
+        }
+        numbers.increment(indexes, i % 2);
       } else if (choice == 5) {
         const std::vector<PackedNumbers<2>::Entry> more = {model[i], {any(), any()}, model.back()};
-        numbers.append(more);
+        numbers.append(more.size(), [&more](std::size_t next) { return more[next]; });
         model.insert(model.end(), more.begin(), more.end());
       } else {
         numbers.push_back(model.emplace_back(PackedNumbers<2>::Entry{any(), any()}));
+      }
+      if (step % 8 == 0) {
+        std::string bytes;
+        Writer writer(bytes);
+        numbers.write(writer);
+        Reader reader(bytes);
+        numbers = PackedNumbers<2>::read(reader);
+        REQUIRE(reader.done());
       }
       REQUIRE(numbers.entries() == model);
     }

@@ -114,22 +114,28 @@ class LongQueues {
     model_[id].clear();
   }
 
+  void vary(Queued& queued) {
+    queued.retain = random_.once_in(5);
+    queued.share = random_.once_in(5) ? UINT64_MAX - random_.below(2) : 0;
+    queued.subscription_ids.clear();
+    if (random_.once_in(4)) queued.subscription_ids = {1 + random_.below(3), 7};
+  }
+
+  // A delivery that is not varied continues the run of the one before it.
   void enqueue(SessionId id, const MessageRef& message, bool varied) {
     const std::uint64_t gap = varied && random_.once_in(30) ? random_.below(700) : 0;
-    Queued queued =
-        tests::queued(id, number(message->id), state_.session(id)->outgoing.next_sequence() + gap);
-    if (varied) {
-      queued.qos = static_cast<mqtt::QoS>(random_.below(3));
-      queued.retain = random_.once_in(5);
-      queued.share = random_.once_in(5) ? UINT64_MAX - random_.below(2) : 0;
-      if (random_.once_in(4)) queued.subscription_ids = {1 + random_.below(3), 7};
-    }
-    apply(queued);
-    model_[id].push_back({queued, message});
+    if (varied) vary(last_queued_);
+    if (random_.once_in(3)) last_queued_.qos = static_cast<mqtt::QoS>(random_.below(3));
+    last_queued_.session = id;
+    last_queued_.message = message->id;
+    last_queued_.sequence = state_.session(id)->outgoing.next_sequence() + gap;
+    apply(last_queued_);
+    model_[id].push_back({last_queued_, message});
   }
 
   void publish(std::uint32_t count) {
     const bool varied = random_.once_in(2);
+    const bool has_varied_deliveries = random_.once_in(2);
     for (; count > 0; --count) {
       Message message;
       message.id = state_.next_message_id();
@@ -141,7 +147,8 @@ class LongQueues {
       apply(MessageStored{body});
       const std::uint32_t receivers = 1 + random_.below((1U << kSessions) - 1);
       for (std::uint32_t slot = 0; slot < kSessions; ++slot)
-        if (((receivers >> slot) & 1U) != 0) enqueue(SessionId{slot + 1}, body, varied);
+        if (((receivers >> slot) & 1U) != 0)
+          enqueue(SessionId{slot + 1}, body, has_varied_deliveries);
       if (random_.once_in(200)) apply(RetainedSet{body->id});
     }
   }
@@ -231,6 +238,7 @@ class LongQueues {
   State plain_;
   MemoryStore store_;
   std::map<SessionId, std::deque<Expected>> model_;
+  Queued last_queued_ = tests::queued(kAnn, 1, 0);
   Lsn lsn_ = 0;
   std::uint64_t term_ = 0;
   Instant now_;
@@ -300,7 +308,7 @@ TEST_CASE("an invalid delivery anywhere in a row of a long queue is refused, and
       State state;
       state.apply(tests::opened(kAnn, "ann"));
       state.apply(SessionSuspended{kAnn, 60, Instant{1}});
-      REQUIRE(state.restore_packed(message_key(MessageId{1}), messages).has_value());
+      REQUIRE(state.restore_packed(message_key(MessageId{1}), MessageRow(messages)).has_value());
       for (std::uint64_t first = 0; first < kCount; first += kBlock) {
         std::string fields;
         Writer writer(fields);

@@ -3,6 +3,7 @@
 #include "storage/journal/wire_fields.hpp"
 #include <initializer_list>
 #include <optional>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,19 +33,80 @@ std::unique_ptr<Session> read_session(const std::string& key, ByteView fields) {
   return read_session_fields(key, reader);
 }
 
+struct DecodedDelivery {
+  MessageId message{};
+  std::uint64_t sequence = 0;
+  std::uint64_t share = 0;
+  std::uint16_t packet_id = 0;
+  QoS qos{};
+  DeliveryPhase phase{};
+  bool retain = false;
+  SubscriptionIds identifiers;
+
+  bool operator==(const DecodedDelivery&) const = default;
+};
+
+DecodedDelivery decoded(const DeliveryEntry& delivery, MessageId message) {
+  return {
+      message,         delivery.sequence,
+      delivery.share,  delivery.packet_id,
+      delivery.qos,    delivery.phase,
+      delivery.retain, delivery.subscription_ids ? *delivery.subscription_ids : SubscriptionIds()};
+}
+
+// Returns nothing if the row is refused.
+std::optional<std::vector<DecodedDelivery>> read_deliveries(ByteView fields, std::uint64_t block) {
+  const std::string key = queue_key(SessionId{7}, block);
+  const auto row = read_queue_row(key, seal_row(Table::queue, key, fields));
+  if (!row) return std::nullopt;
+  CHECK(row->session == SessionId{7});
+  std::vector<DecodedDelivery> deliveries;
+  for (const DeliveryRun& run : row->runs)
+    for (std::size_t i = 0; i < run.size; ++i) {
+      const auto [message, qos] = row->deliveries.at(deliveries.size());
+      deliveries.push_back(decoded(run.delivery(i, qos), message));
+    }
+  CHECK(deliveries.size() == row->deliveries.size());
+  return deliveries;
+}
+
 // Decodes the row of one delivery; returns nothing if it does not fit.
-std::optional<RowDelivery> read_delivery(std::uint64_t sequence, ByteView fields,
-                                         std::uint64_t block) {
+std::optional<DecodedDelivery> read_delivery(std::uint64_t sequence, ByteView fields,
+                                             std::uint64_t block) {
   std::string row;
   Writer writer(row);
   writer.varint(sequence);
   writer.varint_bytes(fields);
-  const std::string key = queue_key(SessionId{7}, block);
-  auto read = read_queue_row(key, seal_row(Table::queue, key, row));
+  const auto read = read_deliveries(row, block);
   if (!read) return std::nullopt;
-  REQUIRE(read->deliveries.size() == 1);
-  CHECK(read->session == SessionId{7});
-  return std::move(read->deliveries[0]);
+  REQUIRE(read->size() == 1);
+  return read->front();
+}
+
+// Does the same as read_deliveries(), but with a row for each delivery, so that there is no run.
+std::optional<std::vector<DecodedDelivery>> read_singly(ByteView fields, std::uint64_t block) {
+  std::vector<DecodedDelivery> deliveries;
+  for (Reader row(fields); !row.done();) {
+    const std::uint64_t sequence = row.varint();
+    const auto delivery = read_delivery(sequence, row.varint_bytes(), block);
+    if (!delivery) return std::nullopt;
+    deliveries.push_back(*delivery);
+  }
+  return deliveries;
+}
+
+// Returns the fields of a row with `count` deliveries that differ only in their message and QoS.
+std::string fields_of_run(Delivery delivery, std::uint64_t count) {
+  std::string fields;
+  Writer writer(fields);
+  StagedWriter staged(writer);
+  for (; count > 0; --count, ++delivery.sequence) {
+    write_delivery(staged, delivery);
+    delivery.summary.id = MessageId{number(delivery.message_id()) + 1 + count % 3};
+    delivery.qos = static_cast<QoS>(count % 3);
+  }
+  staged.flush();
+  return fields;
 }
 
 std::string fields_of(std::uint64_t message, std::uint64_t packet_id, std::uint8_t qos,
@@ -122,25 +184,54 @@ TEST_CASE("deliveries come back from the row of their block, in each phase") {
     StagedWriter staged(writer);
     write_delivery(staged, delivery.view());
   }
-  const std::string key = queue_key(SessionId{7}, block);
-  const auto row = read_queue_row(key, seal_row(Table::queue, key, fields));
-  REQUIRE(row.has_value());
-  CHECK(row->session == SessionId{7});
-  REQUIRE(row->deliveries.size() == deliveries.size());
-  for (std::size_t i = 0; i < deliveries.size(); ++i) {
-    const DeliveryEntry& read = row->deliveries[i].delivery;
-    CHECK(row->deliveries[i].message == deliveries[i].view().message_id());
-    CHECK(read.sequence == deliveries[i].sequence);
-    CHECK(read.share == deliveries[i].share);
-    CHECK(read.qos == deliveries[i].qos);
-    CHECK(read.phase == deliveries[i].phase);
-    CHECK(read.packet_id == deliveries[i].packet_id);
-    CHECK(read.retain == deliveries[i].retain);
-    const auto& ids = deliveries[i].subscription_ids;
-    CHECK((ids == nullptr ? read.subscription_ids == nullptr : *read.subscription_ids == *ids));
+  std::vector<DecodedDelivery> expected;
+  for (const DeliveryEntry& delivery : deliveries)
+    expected.push_back(decoded(delivery, delivery.view().message_id()));
+  CHECK(read_deliveries(fields, block) == expected);
+  CHECK_FALSE(read_deliveries(fields, block + 1).has_value());
+}
+
+TEST_CASE("a run decodes like its single deliveries, also with any one bit changed") {
+  std::mt19937_64 random(1);  // NOLINT(cert-msc51-cpp): each run is the same.
+  const auto any_length = [&random] { return random() >> (random() % 64); };
+  for (int round = 0; round < 60; ++round) {
+    CAPTURE(round);
+    const SubscriptionIds identifiers(1 + random() % 3, static_cast<std::uint32_t>(random() % 300));
+    Delivery first;
+    first.qos = static_cast<QoS>(random() % 3);
+    first.share = random() % 4 == 0 ? any_length() : 0;
+    if (random() % 4 == 0) first.subscription_ids = &identifiers;
+    // Some runs reach the end of their block, and in some the ids become a byte longer.
+    const std::uint64_t block = block_of(any_length());
+    first.sequence =
+        first_sequence(block) + (random() % 2 == 0 ? 61 + random() % 2 : random() % 60);
+    first.summary.id =
+        MessageId{random() % 2 == 0 ? 1 + any_length() / 2 : (128ULL << 7 * (random() % 9)) - 3};
+    std::string fields = fields_of_run(first, 3);
+    REQUIRE(read_deliveries(fields, block) == read_singly(fields, block));
+    for (std::size_t bit = 0; bit < 8 * fields.size(); ++bit) {
+      std::string changed = fields;
+      changed[bit / 8] = static_cast<char>(changed[bit / 8] ^ (1 << bit % 8));
+      if (read_deliveries(changed, block) != read_singly(changed, block)) FAIL("bit ", bit);
+    }
   }
-  const std::string other = queue_key(SessionId{7}, block + 1);
-  CHECK_FALSE(read_queue_row(other, seal_row(Table::queue, other, fields)).has_value());
+}
+
+TEST_CASE("the usual row of a long queue is one run") {
+  const SubscriptionIds identifiers = {5};
+  Delivery first;
+  first.qos = QoS::at_least_once;
+  first.sequence = first_sequence(100'000);
+  first.summary.id = MessageId{10'000'000};
+  SUBCASE("without a Subscription Identifier") {}
+  SUBCASE("with one") {
+    first.subscription_ids = &identifiers;
+  }
+  const std::string key = queue_key(SessionId{7}, 100'000);
+  const auto row = read_queue_row(key, seal_row(Table::queue, key, fields_of_run(first, 64)));
+  REQUIRE(row.has_value());
+  REQUIRE(row->runs.size() == 1);
+  CHECK(row->runs[0].size == 64);
 }
 
 TEST_CASE("fields that do not fit each other are no delivery") {
