@@ -117,7 +117,7 @@ class Loads:
         cache = stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-", dir="/dev/shm"))
         stack.enter_context(mock.patch.dict(os.environ, TANDEMQ_LOGIN_CACHE_DIR=cache))
         self.postgres = None
-        self.long_queue = None
+        self.long_queues = {}
 
     @contextlib.contextmanager
     def started(self, subject, more=(), wrapper=(), **pair_arguments):
@@ -274,17 +274,18 @@ class Loads:
         return {"bytes_per_message": grown / further}
 
     def start(self, subject):
-        """All rounds start from the same store, which is in the page cache."""
-        if not self.long_queue:
-            self.long_queue = self.stack.enter_context(self.with_absent_client(subject))
-            self.fill(self.long_queue, LONG_QUEUE)
-            self.long_queue.stop()
-        self.long_queue.programs = self.options.before if subject.earlier else self.run.BUILD
+        """A subject starts from the same store in all rounds, which is in the page cache. Another
+        build needs a store of its own, because it may discard this build's summaries."""
+        if subject not in self.long_queues:
+            self.long_queues[subject] = self.stack.enter_context(self.with_absent_client(subject))
+            self.fill(self.long_queues[subject], LONG_QUEUE)
+            self.long_queues[subject].stop()
+        broker = self.long_queues[subject]
         began = time.monotonic()
-        self.long_queue.start()
-        start_s = replicated.first_connack(self.long_queue.port) - began
-        self.check_queue(self.long_queue, LONG_QUEUE)
-        self.long_queue.stop()
+        broker.start()
+        start_s = replicated.first_connack(broker.port) - began
+        self.check_queue(broker, LONG_QUEUE)
+        broker.stop()
         return {"start_s": start_s}
 
     def sink(self, _):
