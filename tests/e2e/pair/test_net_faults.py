@@ -4,7 +4,6 @@ A test in which no node has to notice silence has long timeouts, so that no stal
 
 import pytest
 
-from support.failover_kinds import OFFER
 from support.net_failover import connect_all_anew, idle_clients
 from support.pair import long_timeouts
 from support.scale import scaled
@@ -16,7 +15,6 @@ LOW = 130 * MEGABYTE
 DISK_LIMITS = ("--store.low_bytes=200M", "--store.min_free_bytes=100M")
 QUOTA_EXCEEDED = 0x97
 IDLE_CLIENTS = scaled(1_000, 10_000)
-OFFERS = scaled(5, 6)  # The next one comes 8 or 16 s later.
 
 
 def test_row_5_the_replication_path_is_cut_and_the_second_one_is_not(witnessed):
@@ -108,17 +106,16 @@ def test_row_22_without_keepalived_on_the_standby_its_log_says_why_no_client_com
     pair.await_rest()
 
 
-@pytest.mark.scaled
 def test_row_22_keepalived_that_starts_on_the_standby_alone_brings_the_lead_there(witnessed):
     pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     pair.write()
     for name in "ba":  # The other way round b would take the lead.
         pair.keepalived[name].stop()
-    pair.until(lambda: a.says(OFFER) >= OFFERS, "long pauses between the offers")
+    pair.until(lambda: a.says("b could not take over: keepalived does not run"), "b's report")
+    pair.until(lambda: b.says("this node declines: clients do not reach it"), "b to decline")
+    assert not b.leads()
     pair.keepalived["b"].start()
-    pair.until(b.leads, "b to lead")
-    assert a.says(OFFER) > OFFERS  # The standby's new report has ended the pause.
     pair.await_leader(b)
     pair.write()
     pair.keepalived["a"].start()

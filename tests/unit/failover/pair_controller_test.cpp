@@ -1,6 +1,8 @@
 // The decisions of one node's controller, event by event. Two controllers run in tests/sim.
 #include "failover/pair_controller.hpp"
 
+#include "tests/unit/replication/feed_fixture.hpp"
+
 #include <string>
 #include <vector>
 
@@ -424,6 +426,37 @@ TEST_CASE("an offer is declined with its reason, or accepted with a term") {
   const Term seen = node.file.state().term_seen;
   REQUIRE(node.controller.begin_term());
   CHECK(node.controller.response_to_offer(seen, {})->kind == HandOver::Kind::taken);
+}
+
+TEST_CASE("the pauses between offers double, until the standby reports that it can take over") {
+  Node node;
+  node.lose_primary();
+  REQUIRE(node.controller.begin_term());
+  tests::FeedFixture link;
+  link.connect();
+  link.acknowledge();
+  node.view.feed = &link.feed;
+  node.view.serves = node.view.has_link = true;
+  node.controller.on_term_begun({});
+  link.feed.confirm_change(link.now);
+  REQUIRE(node.role() == Role::paired);
+
+  const Readiness blocked{{"keepalived does not run on its machine"}};
+  node.controller.on_peer_rules(blocked);
+  node.view.address_gone_at = node.view.now - kAddressGone;
+  node.controller.poll();
+  REQUIRE(has<BeginHandover>(node.actions()));
+  for (const Milliseconds pause : {500ms, 1'000ms, 2'000ms, 4'000ms, 8'000ms}) {
+    node.pass(pause - PairController::kPollInterval);
+    node.controller.on_peer_rules(blocked);  // The same report changes nothing.
+    node.controller.poll();
+    CHECK_FALSE(has<BeginHandover>(node.actions()));
+    node.pass(PairController::kPollInterval);
+    CHECK(has<BeginHandover>(node.actions()));
+  }
+  node.controller.on_peer_rules({});
+  node.controller.poll();
+  CHECK(has<BeginHandover>(node.actions()));
 }
 
 TEST_CASE("a standby whose keepalived starts asks to lead if the primary has no virtual IP") {
